@@ -53,6 +53,8 @@ type Spec struct {
 
 	// KeyFunction: a script that derives the key of a join's right side; see js.Spec.
 	KeyFunction bool
+	// BehindHTTPCache is that of js.Spec.
+	BehindHTTPCache bool
 
 	// Isolation is what a module's calls leave to the next one ("pooled",
 	// "reset", "fresh") or where a script runs ("process", "shared", "trusted").
@@ -88,6 +90,7 @@ type Spec struct {
 	Secrets    map[string]capability.FetchSecret // for its requests
 	Exposed    map[string]string                 // secrets that the loader itself may read
 	Origins    []string                          // that fetch may reach
+	Origin     string                            // where a fetch handler's requests to its own host go; may be empty
 	Networks   []netip.Prefix                    // private addresses that fetch may reach
 	Namespaces capability.Reader                 // nil: it may read none
 	Databases  []capability.Database             // that it may query
@@ -133,7 +136,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		s.Late = func(err error) { late(secrets.Error(err)) }
 	}
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
-		Origins: s.Origins, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
+		Origins: s.Origins, HandlerOrigin: s.Origin, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers,
@@ -193,7 +196,7 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 	case JS:
 		return js.Open(ctx, js.Spec{Name: s.Name, LocalName: s.LocalName, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
 			Isolation: js.Isolation(s.Isolation), Worker: s.Worker, Library: s.Scripts, Unconfined: unconfined(s),
-			State: js.State(s.State), Supervisor: s.Supervisor, CPU: s.CPU,
+			State: js.State(s.State), BehindHTTPCache: s.BehindHTTPCache, Supervisor: s.Supervisor, CPU: s.CPU,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			Capabilities: granted})
 	case SQL:
@@ -229,11 +232,18 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	for _, value := range caller.Headers(ctx) { // readers choose them, as they do keys
 		ctx = capability.WithKey(ctx, value)
 	}
+	ctx = capability.WithKey(ctx, caller.RequestOf(ctx).Target)
 	r, err := g.Loader.Load(capability.WithKey(ctx, req.Key), req)
 	if err != nil && who != nil {
 		err = redact.New(who.Secrets()...).Error(err)
 	}
 	return r, g.secrets.Error(err)
+}
+
+// IsHandler reports whether the loader is a script with a fetch handler.
+func (g guarded) IsHandler() bool {
+	script, ok := g.Loader.(interface{ IsHandler() bool })
+	return ok && script.IsHandler()
 }
 
 func (g guarded) Figures() Figures {

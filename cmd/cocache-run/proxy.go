@@ -21,9 +21,11 @@ type proxyCommand struct {
 	Host          []string `placeholder:"NAME" help:"Serve only these host names."`
 	PassHost      bool     `help:"Send the client's Host header to the origin. Your own application usually needs this; a third-party API does not."`
 	Timeout       string   `placeholder:"DURATION" help:"How long to wait for the origin's response headers (default: 1m)."`
-	TTL           string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s. Users are told apart only by common credential headers and by --credential-header."`
+	TTL           string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s."`
 	OverrideTTL   string   `name:"override-ttl" placeholder:"DURATION" help:"Cache responses for this long even if they have no-cache or another lifetime. Those with private, no-store or Set-Cookie, and the answers to requests with credentials, are still not shared."`
 	Credentials   []string `name:"credential-header" placeholder:"NAME" help:"Request headers that identify a user, besides Authorization, Cookie, X-Api-Key and other common ones."`
+	Harmless      []string `name:"harmless-header" placeholder:"NAME" help:"Request headers that never change a response. If the origin states no lifetime, any other unusual header selects a variant."`
+	PublicPaths   []string `name:"public-path" placeholder:"PATH" help:"Paths that are the same for everybody, such as /static/ or '/*.css'. Their requests lose their credentials and their responses their cookies, so signed-in users get hits too."`
 	IgnoreCookies []string `name:"ignore-cookie" placeholder:"NAME" help:"Cookies that do not change the response, such as '_ga*'. A request with any other cookie goes to the origin."`
 	SharePublic   bool     `help:"Share responses with public or s-maxage between requests with and without credentials. Safe only if the origin never marks a protected response that way."`
 	MaxSize       string   `placeholder:"SIZE" help:"Cache responses up to this size, such as 256MiB (default: 8MiB)."`
@@ -43,6 +45,11 @@ func (p proxyCommand) Run(ctx context.Context, io *streams) error {
 	maxValueBytes, err := p.maxValueBytes()
 	if err != nil {
 		return err
+	}
+	for _, path := range p.PublicPaths {
+		if path == "/" || !strings.HasPrefix(path, "/") {
+			return misuse("--public-path: %q is not a path below /; name a directory such as /static/, or a suffix such as '/*.css'", path)
+		}
 	}
 	text := p.configuration(maxValueBytes)
 	cfg, err := config.Load("-", strings.NewReader(text), os.LookupEnv)
@@ -117,19 +124,29 @@ func (p proxyCommand) configuration(maxValueBytes int64) string {
 	if len(hosts) == 0 {
 		hosts = []string{""}
 	}
-	for _, host := range hosts {
-		add("  - path: /\n    namespace:", namespace)
+	addRoute := func(host, path string) {
+		add("  - path:", path)
+		add("    namespace:", namespace)
 		add("    host:", host)
 		add("    ttl:\n      override:", p.OverrideTTL)
 		if p.PassHost {
 			b.WriteString("    pass-host: true\n")
 		}
+		addList("    credential-headers:", "      ", p.Credentials)
+		addList("    harmless-headers:", "      ", p.Harmless)
+		addList("    cors:\n      origins:", "        ", p.CORS)
+	}
+	for _, host := range hosts {
+		addRoute(host, "/")
 		if p.SharePublic {
 			b.WriteString("    share-public: true\n")
 		}
-		addList("    credential-headers:", "      ", p.Credentials)
 		addList("    cookies:\n      ignore:", "        ", p.IgnoreCookies)
-		addList("    cors:\n      origins:", "        ", p.CORS)
+		for _, path := range p.PublicPaths {
+			addRoute(host, path)
+			b.WriteString("    credentials: strip\n")
+			b.WriteString("    drop-set-cookie: true # a new session would replace the user's\n")
+		}
 	}
 	fmt.Fprintf(&b, "namespaces:\n  %s:\n    loader:\n      http:\n", namespace)
 	add("        origin:", p.Origin)
@@ -145,6 +162,7 @@ func (p proxyCommand) configuration(maxValueBytes int64) string {
 var proxyFlags = []struct{ field, flag string }{
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
 	{"limits", "--max-size"}, {".cookies", "--ignore-cookie"},
+	{".harmless-headers", "--harmless-header"}, {".path", "--public-path"},
 	{".credential-headers", "--credential-header"}, {".ttl.override", "--override-ttl"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
 }
 

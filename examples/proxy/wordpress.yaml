@@ -10,8 +10,10 @@ routes:
     # Session cookies bypass the cache, and all others are ignored. Add the session and cart cookies of your plug-ins.
     cookies: { bypass: ["wordpress_logged_in_*", "wp-postpass_*", "comment_author_*"], ignore: ["*"] }
     # The address from which WordPress connects, so that a plug-in for Varnish can refresh a post when it is saved.
-    # If nginx is in front on the same machine, have it send X-Forwarded-For. Otherwise every visitor has this address.
     purge: [127.0.0.1/32]
+    # Behind a proxy on the same machine, visitors have that address too, so the plug-in must also send this secret
+    # in the header X-Purge-Secret. Until you set the variable, every PURGE is refused.
+    purge-secret: "${PURGE_SECRET:-}"
 namespaces:
   blog:
     loader:

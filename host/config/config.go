@@ -267,6 +267,7 @@ type Loader struct {
 	Settings        map[string]string
 	Secrets         map[string]Secret
 	AllowHTTP       []string // origins: scheme://host[:port]
+	Origin          string   // one of them, for a fetch handler's requests to its own host; may be empty
 	AllowNetworks   []netip.Prefix
 	AllowNamespaces []string // others of this configuration
 	AllowDatabases  []string
@@ -278,6 +279,8 @@ type Loader struct {
 	HTTP *engines.HTTP // nil unless Engine is HTTP
 	// routes lead to the namespace of an http loader. They are nil unless one has rules for keys or entries.
 	routes []Route
+	// RouteHost is the first host that a route to a script names, or "". A fetch handler sees it when a key is read.
+	RouteHost string
 	// OriginGranted lets the origin of an http loader have a private address without AllowNetworks.
 	// It is set for the operator's files only.
 	OriginGranted bool

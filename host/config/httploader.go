@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -63,6 +64,9 @@ func (r *reader) checkHTTPRoute(item *document.Node, route Route, ns Namespace) 
 		ns.Loader.routes = append(ns.Loader.routes, route)
 		r.warnIneffectiveRules(item, &route.HTTP, ns)
 		return
+	}
+	if ns.MayHaveHandler() && ns.Loader.RouteHost == "" && !strings.HasPrefix(route.Host, "*") {
+		ns.Loader.RouteHost = routes.NormalizeHost(route.Host)
 	}
 	for _, f := range httpRouteFields(new(httploader.Options)) {
 		r.without("applies only to a namespace with an http loader, which "+ns.Name+" does not have", item.Get(f.Name))

@@ -34,6 +34,8 @@ func (l *Loader) fields() field.Section {
 			{Name: "namespaces", Doc: "other namespaces that the loader may read", Value: field.Texts(&l.AllowNamespaces, field.AnyText, nil)},
 			{Name: "databases", Doc: "databases that the loader may query", Value: field.Texts(&l.AllowDatabases, field.AnyText, nil)},
 		})},
+		{Name: "origin", Doc: "server that gets a fetch handler's requests for its own host, as in fetch(request); allow.http must have it too",
+			Example: "https://origin.example.com", Value: engines.Origin(&l.Origin)},
 		{Name: "fetch", Doc: "how the loader's HTTP requests connect to origins", Value: l.fetchValue()},
 		{Name: "limits", Doc: "resource limits of the loader", Value: field.Nested(field.Section{
 			{Name: "timeout", Doc: "timeout per call, at most loads.timeout (default: 2s, or loads.timeout if shorter)", Example: "2s", Value: field.Unless(&limits.Timeout, field.Time(&limits.Timeout))},
@@ -102,7 +104,26 @@ func loaderValue(r *reader, ns *Namespace) field.Value {
 			l.At = document.Place(n.Key, n.Path)
 			r.neighbours(n, ns.Name, l)
 			r.allowedDatabases(n, l)
+			r.handlerOrigin(n.Get("origin"), l)
 		})
+}
+
+// MayHaveHandler reports whether the namespace's loader is a script, or a deployment can make it one.
+func (ns Namespace) MayHaveHandler() bool {
+	return ns.Loader != nil && (ns.Loader.Engine == JS || ns.Loader.Deployable)
+}
+
+// handlerOrigin checks loader.origin, whose node is at. One from defaults may be meant for other namespaces.
+func (r *reader) handlerOrigin(at *document.Node, l *Loader) {
+	switch {
+	case at == nil || r.Failed(at):
+	case l.Engine == HTTP:
+		r.without("does not apply to the http loader; set loader.http.origin", at)
+	case l.Engine != JS && !l.Deployable:
+		r.without("applies only to a script with a fetch handler", at)
+	case !capability.AllowsOrigin(l.AllowHTTP, l.Origin):
+		r.without("is not an allowed origin; add it to loader.allow.http", at)
+	}
 }
 
 // neighbours checks the namespaces that a loader may read. Defaults may name a

@@ -39,12 +39,16 @@ func httpRouteFields(o *httploader.Options) field.Section {
 			Value: ruleList(&o.Vary, field.Texts(&o.Vary, field.AnyText, varyName))},
 		{Name: "implied-vary", Doc: "give each Accept, Accept-Language and Origin its own entry if the origin states no lifetime; " +
 			"with false, a request that may fill lacks these headers", Example: "false", Value: negatedSwitch(&o.NoImpliedVary)},
+		{Name: "harmless-headers", Doc: "request headers that never change a response, besides the common ones; if the origin states no lifetime, " +
+			"any other selects a variant; a name may end in *", Example: "X-Client-Version", Value: harmlessValue(&o.HarmlessHeaders)},
 		{Name: "bypass-headers", Doc: "request headers with which a request always goes to the origin", Example: "X-Preview",
 			Value: ruleList(&o.BypassHeaders, field.Texts(&o.BypassHeaders, field.AnyText, bypassName))},
 		{Name: "drop-set-cookie", Doc: "remove Set-Cookie from the route's responses, so that they can be cached", Example: "true",
 			Value: field.Unless(&o.DropSetCookie, field.Switch(&o.DropSetCookie))},
 		{Name: "purge", Doc: "networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)", Example: "10.0.0.0/8",
 			Value: purgeValue(&o.Purge)},
+		{Name: "purge-secret", Doc: "secret that a PURGE must have in the header X-Purge-Secret; while it is empty, every PURGE is refused; " +
+			"off trusts the addresses alone", Example: "${PURGE_SECRET:-}", Needs: "purge", Value: purgeSecretValue(o)},
 		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
@@ -103,6 +107,34 @@ func purgeValue(dst *[]netip.Prefix) field.Value {
 			}
 		}
 	})
+}
+
+// minPurgeSecret is the least length of a purge-secret, which anybody can try to guess.
+const minPurgeSecret = 16
+
+func purgeSecretValue(o *httploader.Options) field.Value {
+	v := field.SecretText(&o.PurgeSecret).Then(func(r *field.Reader, n *document.Node) {
+		if o.NeedsPurgeSecret = true; o.PurgeSecret != "" && len(o.PurgeSecret) < minPurgeSecret {
+			r.Fail(n, "has %d characters, but needs at least %d", len(o.PurgeSecret), minPurgeSecret)
+		}
+	}).When(o.NeedsPurgeSecret)
+	read := v.Read
+	v.Read = func(r *field.Reader, n *document.Node) {
+		if n.Text != "off" {
+			read(r, n)
+		}
+	}
+	return v
+}
+
+func harmlessValue(dst *httploader.Names) field.Value {
+	list := (*[]string)(dst)
+	return ruleList(list, field.Texts(list, field.AnyText, func(text string) (string, error) {
+		if strings.Contains(strings.TrimSuffix(text, "*"), "*") {
+			return "", fmt.Errorf(`%q is not supported; list each name, or end one with *, as in "X-Client-*"`, text)
+		}
+		return headerName(text)
+	}))
 }
 
 func headerName(text string) (string, error) {

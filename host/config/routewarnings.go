@@ -21,6 +21,10 @@ func (r *reader) warnIneffectiveRules(item *document.Node, o *httploader.Options
 	if path := item.Get("path"); o.DropSetCookie && path != nil && path.Text == "/" {
 		r.Warn(item.Get("drop-set-cookie"), "applies to every path and method here, so nobody can sign in; set it on a route for static files, such as /*.css")
 	}
+	if len(o.Purge) > 0 && item.Get("purge-secret") == nil {
+		r.Warn(item.Get("purge"), "trusts the client's address alone, so behind a proxy that hides it, every visitor can empty the cache; "+
+			"add a purge-secret, or write purge-secret: off")
+	}
 	for i, name := range o.Query.Ignore {
 		if o.IsCredentialParameter(name) {
 			r.Warn(item.Get("query", "ignore").Items[i], "never applies, because a query with this parameter has credentials, and is left as it is")
@@ -52,7 +56,7 @@ func (r *reader) warnOmittedRules(n *document.Node, list []Route) {
 		}
 		var omitted, empty []string
 		for _, rule := range [...]struct{ name, none string }{
-			{"query", "{}"}, {"cookies", "{}"}, {"vary", "[]"}, {"bypass-headers", "[]"},
+			{"query", "{}"}, {"cookies", "{}"}, {"vary", "[]"}, {"harmless-headers", "[]"}, {"bypass-headers", "[]"},
 			{"credential-headers", "[]"}, {"credential-parameters", "[]"},
 		} {
 			if cookies := list[outer].HTTP.Cookies; rule.name == "cookies" && route.HTTP.Credentials == httploader.StripCredentials &&

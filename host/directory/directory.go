@@ -41,6 +41,9 @@ type Namespace struct {
 	RedisCompat bool
 	// Maintenance explains and verifies entries, and limits scans; nil for a join.
 	Maintenance *maintenance.Namespace
+	// Resolve is set while it may be unknown whether the loader is a fetch handler. It returns the namespace in which
+	// to read a key, which stays open as long as this one. It opens the loader unless the key is cached, or if mustKnow is set.
+	Resolve func(ctx context.Context, key string, mustKnow bool) *Namespace
 }
 
 // Directory knows the namespaces of the moment; a request asks it once, so a

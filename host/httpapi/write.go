@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/policy"
@@ -37,7 +38,7 @@ func (c *call) putIfNewer() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wroteVersion(version, c.space.Sequencer.PutIfNewer(c.writing(), c.Key, value, version, options))
+	return c.wroteVersion(version, c.space.Sequencer.PutIfNewer(c.writing(), httpvalue.StoredKey(c.space.Invalidator, c.Key), value, version, options))
 }
 
 // putSole stores the only copy of a value.
@@ -127,7 +128,7 @@ func (c *call) invalidateIfNewer() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wroteVersion(version, c.space.VersionedCache.InvalidateIfNewer(c.writing(), c.Key, version))
+	return c.wroteVersion(version, c.space.VersionedCache.InvalidateIfNewer(c.writing(), httpvalue.StoredKey(c.space.Invalidator, c.Key), version))
 }
 
 // delete removes the only copy; that there was none is all right.
@@ -158,7 +159,7 @@ func (c *call) evict() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	return c.wrote(c.space.VersionedCache.Evict(c.writing(), c.Key))
+	return c.wrote(c.space.VersionedCache.Evict(c.writing(), httpvalue.StoredKey(c.space.Invalidator, c.Key)))
 }
 
 // purge forgets the version with the value.

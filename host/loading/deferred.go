@@ -83,6 +83,21 @@ func (s *Source) TakesBatches() bool {
 	return ok
 }
 
+// IsHandler reports whether loads go to a fetch handler. That is the fallback's kind until the loader is open. s may be nil.
+func (s *Source) IsHandler() bool {
+	if s == nil {
+		return false
+	}
+	if d := s.deferred(); d != nil {
+		d.mu.Lock()
+		running := cmp.Or(d.source, d.fallback)
+		d.mu.Unlock()
+		return running.IsHandler()
+	}
+	script, ok := s.loader.(interface{ IsHandler() bool })
+	return ok && script.IsHandler()
+}
+
 // sharedInputs gives an opened loader the namespaces that its deferred source was given last.
 type sharedInputs struct{ of *neighbours }
 

@@ -173,6 +173,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
+	spec.BehindHTTPCache = !how.check
 	if spec.HTTP != nil {
 		spec.HTTP.Buffers = o.resources().Of(ns).Buffers
 	}

@@ -21,7 +21,7 @@ func Spec(ns config.Namespace) loaders.Spec {
 		Path: l.File, Args: l.Args, SHA256: l.SHA256, AutoMTLS: l.AutoMTLS, SQL: l.SQL,
 		Settings: l.Settings, Secrets: map[string]capability.FetchSecret{}, Exposed: map[string]string{},
 		FetchTLS: l.FetchTLS, FetchProxy: l.FetchProxy,
-		Origins: l.AllowHTTP, Networks: l.AllowNetworks, Limits: loaders.Limits(l.Limits),
+		Origins: l.AllowHTTP, Origin: l.Origin, Networks: l.AllowNetworks, Limits: loaders.Limits(l.Limits),
 		Tenant: capability.Tenant{Name: ns.TenantName(), DatabaseConnections: l.DatabaseConnections, OriginConnections: l.OriginConnections},
 	}
 	if name := nsname.Parse(ns.Name); name.Tenant != "" {

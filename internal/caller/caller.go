@@ -33,7 +33,22 @@ type Caller struct {
 	EntryKey string
 	// Headers has the values by lowercase name. It omits those that the request does not have.
 	Headers map[string]string
+	// IsVariant reports that the entry is for a host, and not for a user. No loader gets such a Caller.
+	IsVariant bool
+	// Request is set in a call of a fetch handler.
+	Request Request
 }
+
+// Request is what a fetch handler is asked for, apart from the headers.
+type Request struct {
+	// Origin is the scheme and the host that the client has used. Target is the path and query.
+	Origin, Target string
+	// HostIsNamed reports that the route names the host, which the client therefore has not chosen.
+	HostIsNamed bool
+}
+
+// StandInOrigin is the Origin for a reader that has only a key, unless a route names a host. The name cannot exist.
+const StandInOrigin = "https://loader.invalid"
 
 // New returns the Caller for a key. names are all that the route lists, in lower case. They are part
 // of the digest, because a header that is not listed is not known to be absent.
@@ -101,6 +116,14 @@ func WithHeaders(ctx context.Context, headers map[string]string) context.Context
 func From(ctx context.Context) *Caller {
 	c, _ := ctx.Value(contextKey{}).(*Caller)
 	return c
+}
+
+// RequestOf returns the zero Request unless the load is for a fetch handler.
+func RequestOf(ctx context.Context) Request {
+	if c := From(ctx); c != nil {
+		return c.Request
+	}
+	return Request{}
 }
 
 // Headers returns the headers of a load, which has none without a Caller.

@@ -28,16 +28,6 @@ func (r *Request) isCredential(name string) bool {
 	return isCommonCredential(name) || slices.ContainsFunc(r.route.CredentialHeaders, func(listed string) bool { return sameHeader(listed, name) })
 }
 
-// isOrdinary spares the most common headers the searches for credentials and forwarding headers.
-func isOrdinary(name string) bool {
-	switch name {
-	case "Accept", "Accept-Encoding", "Accept-Language", "Cache-Control", "Connection", "Content-Type", "If-Modified-Since", "If-None-Match",
-		"Dnt", "Origin", "Priority", "Referer", "Traceparent", "Upgrade-Insecure-Requests", "User-Agent", "Via", "X-Forwarded-For", "X-Request-Id":
-		return true
-	}
-	return strings.HasPrefix(name, "Sec-") // set by browsers, as Sec-Fetch-User is
-}
-
 func isCommonCredential(name string) bool {
 	switch name { // these cases spare most requests the search below
 	case "Authorization", "Cookie":
@@ -47,7 +37,7 @@ func isCommonCredential(name string) bool {
 	case "Proxy-Authorization": // the origin never sees it
 		return false
 	}
-	if isOrdinary(name) {
+	if isOrdinary(name) || harmlessNames[name] || strings.HasPrefix(name, "Sec-") { // such as Sec-Fetch-User
 		return false
 	}
 	name = hyphenated(name)

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/net/http/httpguts"
 
@@ -16,23 +15,19 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 )
 
-// The bits of httpvalue.Meta.Flags. They are stored, so their meaning must not change.
+// The bits of httpvalue.Meta.Flags, besides those of that package. They are stored, so their meaning must not change.
 const (
-	flagSelector       uint16 = 1 << iota // the entry has selectorHeader
-	flagPublic                            // it has public or s-maxage; see Options.SharePublic
-	flagValidate                          // each use needs a conditional request
-	flagMustRevalidate                    // it must never be served stale
-	flagValidator                         // it has an ETag or Last-Modified
-	flagStaleWindows                      // it states stale-while-revalidate or stale-if-error
-	flagNoDefaultStale                    // it may be served stale only as it states
-	flagOnlyIfError                       // it arrived stale, and is stored only for stale-if-error
-	flagIdentified                        // its selector covers all of identity.go, which that of release 0.3.0 does not
-	flagAnonymous                         // its request had no credentials, which release 0.4.0 does not record
-	flagImmutable                         // requests with credentials may use it
-	flagOneSpelling                       // it is a marker for the spelling in its selector
+	flagMustRevalidate uint16 = 1 << 3  // it must never be served stale
+	flagValidator      uint16 = 1 << 4  // it has an ETag or Last-Modified
+	flagStaleWindows   uint16 = 1 << 5  // it states stale-while-revalidate or stale-if-error
+	flagNoDefaultStale uint16 = 1 << 6  // it may be served stale only as it states
+	flagIdentified     uint16 = 1 << 8  // its selector covers all of identity.go, which that of release 0.3.0 does not
+	flagImmutable      uint16 = 1 << 10 // requests with credentials may use it
+	flagOneSpelling    uint16 = 1 << 11 // it is a marker for the spelling in its selector
+	flagBare           uint16 = 1 << 12 // it wraps a handler's value or "not found"; see Unwrapped
 
 	// flagsOfAudience are those that let more requests use an entry.
-	flagsOfAudience = flagPublic | flagAnonymous | flagImmutable
+	flagsOfAudience = httpvalue.FlagPublic | httpvalue.FlagAnonymous | flagImmutable
 )
 
 // Entry is a cached response or a pass marker.
@@ -55,7 +50,7 @@ func EntryOf(value, contentType string) (Entry, bool) {
 func (e Entry) MustRevalidate() bool { return e.Flags&flagMustRevalidate != 0 }
 
 // OnlyIfError reports whether the response may be shared only after the origin has failed.
-func (e Entry) OnlyIfError() bool { return e.Flags&flagOnlyIfError != 0 }
+func (e Entry) OnlyIfError() bool { return e.Flags&httpvalue.FlagOnlyIfError != 0 }
 
 func flagsOf(resp *Response, d directives) (flags uint16) {
 	h := resp.Header
@@ -64,7 +59,7 @@ func flagsOf(resp *Response, d directives) (flags uint16) {
 			flags |= flag
 		}
 	}
-	set(flagPublic, d.public || d.sMaxAge != absent)
+	set(httpvalue.FlagPublic, d.public || d.sMaxAge != absent)
 	set(flagImmutable, d.immutable && resp.StatusCode == http.StatusOK) // a refusal of visitors may have the same headers
 	set(flagMustRevalidate, d.mustRevalidate || d.noCache)
 	set(flagValidator, h["Etag"] != nil || h["Last-Modified"] != nil)
@@ -87,20 +82,16 @@ func (l *Loader) GraceOf(value, contentType string) policy.GracePeriods {
 // staleWindowsOf returns the windows of an entry, counted from its expiry in the cache.
 func (l *Loader) staleWindowsOf(e Entry) staleWindows {
 	switch {
-	case e.Kind != httpvalue.Complete || e.Flags&flagValidate != 0:
+	case e.Kind != httpvalue.Complete || e.Flags&httpvalue.FlagValidate != 0:
 		return staleWindows{}
 	case e.Flags&flagStaleWindows != 0:
 		return l.staleWindows(responseDirectives(e.Header()), e.InitialAge-e.Lifetime)
 	case e.Flags&flagNoDefaultStale != 0:
 		return staleWindows{}
+	case e.Flags == 0 && l.handler != nil: // it has no lifetime of its own
+		return staleWindows{l.config.StaleWhileRevalidate, l.config.StaleIfError}
 	}
 	return l.staleWindows(noDirectives, e.InitialAge-e.Lifetime)
-}
-
-// mayBeStale reports whether e may still be served if its revalidation fails.
-func (l *Loader) mayBeStale(e Entry) bool {
-	w := l.staleWindowsOf(e)
-	return w.any() && e.Age(time.Now())-max(e.Lifetime, e.InitialAge) < max(w.whileRevalidate, w.ifError)
 }
 
 // addValidators makes a request conditional on e, and reports whether e has a validator.
@@ -132,6 +123,7 @@ func (r *Response) restore(e Entry) {
 	header := http.Header(e.Header())
 	delete(header, "Date")
 	delete(header, selectorHeader)
+	delete(header, nonceHeader)
 	stored := header["Vary"]
 	maps.Insert(header, r.Updates())
 	for name := range httpfield.Members(stored) { // the body still depends on these

@@ -34,13 +34,15 @@ type Fill struct {
 	Preview func(ctx context.Context, tags []string, preview any)
 	// Receiver is nil for a reader that has only a key.
 	Receiver Receiver
-	// OnlyChecks makes the load a check of the origin. It stores nothing, and fails after a 5xx too.
+	// OnlyChecks makes the load a check of the origin. It stores nothing.
 	OnlyChecks bool
 
 	key           string
 	request       Request
 	method        string
 	wantsTrailers bool
+	isAlone       bool                    // see Alone
+	validation    *Validation             // see Alone
 	ofClient      bool                    // request is not a plain one
 	led           atomic.Bool             // a load has sent request
 	forwarded     atomic.Bool             // and has left nothing out
@@ -67,7 +69,7 @@ var (
 // NewFill returns a Fill for key, and the context with which to read the key. Call Finish after the read.
 // A request that may not fill must only look the key up.
 func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Context) {
-	if !MayFill(r) { // even a lookup can cause a refresh
+	if !MayFill(r) && r.loader.handler == nil { // even a lookup can cause a refresh
 		r = Plain(r)
 	}
 	r.Header() // a background load must not use the client's *http.Request
@@ -78,6 +80,19 @@ func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Contex
 	f.request.client = nil
 	ctx, f.cancel = context.WithCancelCause(ctx)
 	return f, context.WithValue(ctx, fillKey{}, f)
+}
+
+// Validation makes a request conditional on an entry that needs the origin's confirmation.
+type Validation struct {
+	ETag string
+	// Entry returns that entry with its body. It is called only if the origin gives it a lifetime.
+	Entry func() Entry
+}
+
+// Alone prepares a Fill for cache.ReadAlone. The origin then gets the request as its client has sent it. v may be nil.
+func Alone(f *Fill, v *Validation) {
+	f.isAlone = true
+	f.validation = v
 }
 
 // Led reports whether the reader has led a load.
@@ -139,7 +154,7 @@ func (f *Fill) Finish() *Response {
 // IsPartial reports whether the client may get less than the whole response: for HEAD, for a range,
 // or because it has the response already.
 func (f *Fill) IsPartial() bool {
-	return f.method == http.MethodHead || HasConditions(f.request.header)
+	return f.method == http.MethodHead || f.validation != nil || HasConditions(f.request.header)
 }
 
 // HasConditions reports whether a request has a condition or a range that an entry can answer.

@@ -10,6 +10,8 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 type freshness struct {
@@ -30,7 +32,7 @@ func (l *Loader) freshnessOf(resp *Response, d directives) freshness {
 	case !statesLifetime(h, d):
 		f.stated = false
 		if d.public || cacheableByDefault(resp.StatusCode) {
-			f.lifetime = l.assumedLifetime(h, date)
+			f.lifetime = l.assumedLifetime(resp.StatusCode, h, date)
 		}
 		f.known = f.lifetime > 0
 	case d.noCache:
@@ -47,8 +49,13 @@ func (l *Loader) freshnessOf(resp *Response, d directives) freshness {
 }
 
 // assumedLifetime is the configured default, or else a tenth of the time since the last modification.
-func (l *Loader) assumedLifetime(h http.Header, date time.Time) time.Duration {
-	if l.config.DefaultTTL > 0 {
+func (l *Loader) assumedLifetime(status int, h http.Header, date time.Time) time.Duration {
+	switch {
+	case l.handler != nil && httpvalue.IsFailure(status):
+		return 0
+	case l.handler != nil:
+		return namespaceLifetime
+	case l.config.DefaultTTL > 0:
 		return l.config.DefaultTTL
 	}
 	modified, ok := httpfield.Date(h.Get("Last-Modified"))
@@ -88,10 +95,8 @@ func cacheableByDefault(status int) bool {
 	return false
 }
 
-// unshareable returns why a response to an anonymous request must not reach other clients, or Cacheable.
-func unshareable(resp *Response, d directives, f freshness) Reason {
-	h, status := resp.Header, resp.StatusCode
-	contentType := strings.ToLower(h.Get("Content-Type"))
+// personal returns why a response must reach only the reader who has caused it, or Cacheable.
+func personal(h http.Header, d directives) Reason {
 	switch {
 	case d.noStore:
 		return ReasonNoStore
@@ -99,9 +104,45 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 		return ReasonPrivate
 	case h["Set-Cookie"] != nil, h["Set-Cookie2"] != nil:
 		return ReasonSetCookie
+	case httpguts.HeaderValuesContainsToken(h["Vary"], "*"):
+		return ReasonVary
+	}
+	return Cacheable
+}
+
+// isPersonal is for the response of a script or a module. The readers who wait for one call have the same
+// request, so they share a failure even with no-store.
+func isPersonal(status int, h http.Header) bool {
+	d := responseDirectives(h)
+	d.noStore = d.noStore && !httpvalue.IsFailure(status)
+	return personal(h, d) != Cacheable
+}
+
+// JudgeLoaded applies the rule on who may get a response to one that a load function has returned, and
+// returns the flags for its value. The lifetime stays that of options, whose TTL overrides the rule.
+func JudgeLoaded(status int, h http.Header, options *loader.Result) (flags uint16) {
+	switch {
+	case options.TTL != 0:
+	case isPersonal(status, h):
+		options.NoStore = true
+		return httpvalue.FlagPersonal
+	case httpvalue.IsFailure(status), status == http.StatusRequestTimeout:
+		options.NoStore = true
+	}
+	return 0
+}
+
+// unshareable returns why a response to an anonymous request must not be stored, or Cacheable.
+func unshareable(resp *Response, d directives, f freshness) Reason {
+	h, status := resp.Header, resp.StatusCode
+	contentType := strings.ToLower(h.Get("Content-Type"))
+	if reason := personal(h, d); reason != Cacheable {
+		return reason
+	}
+	switch {
 	case strings.HasPrefix(contentType, "text/event-stream"), strings.HasPrefix(contentType, "multipart/x-mixed-replace"):
 		return ReasonEventStream
-	case !f.known && status >= http.StatusInternalServerError:
+	case !f.known && httpvalue.IsFailure(status):
 		return ReasonStatus
 	case !f.known:
 		return ReasonNoLifetime
@@ -113,34 +154,11 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 	count := 0
 	for name := range httpfield.Members(h["Vary"]) {
 		count++
-		if name == "*" || count > maxVaryNames || !httpguts.ValidHeaderFieldName(name) {
+		if count > maxVaryNames || !httpguts.ValidHeaderFieldName(name) {
 			return ReasonVary
 		}
 	}
 	return Cacheable
-}
-
-// Caching is what a response's headers say about caching it.
-type Caching struct {
-	Allowed bool
-	TTL     time.Duration // 0 if the response states no lifetime
-	Tags    []string
-}
-
-// CachingOf applies the proxy's rules to a response that a loader has just made, as if the namespace's
-// TTL were the default lifetime.
-func CachingOf(status int, header http.Header) Caching {
-	now := time.Now()
-	resp := &Response{Response: &http.Response{StatusCode: status, Header: header}, sent: now, received: now}
-	d := responseDirectives(header)
-	f := (&Loader{config: Config{DefaultTTL: time.Hour}}).freshnessOf(resp, d)
-	tags, err := tagsOf(header)
-	s := Caching{Allowed: err == nil && unshareable(resp, d, f) == Cacheable, Tags: tags}
-	if f.stated {
-		s.TTL = (f.lifetime - f.age).Truncate(time.Millisecond)
-		s.Allowed = s.Allowed && s.TTL > 0
-	}
-	return s
 }
 
 // staleWindows are how long a response may be served after it has expired (RFC 5861).

@@ -73,7 +73,7 @@ func FuzzResponse(f *testing.F) {
 			if verdict := other.Judge(e); verdict != Usable && verdict != Validate {
 				continue
 			}
-			if resp.Header["Set-Cookie"] != nil || other.audience != leader.audience && (credentials == KeyCredentials || e.Flags&(flagPublic|flagImmutable) == 0) {
+			if resp.Header["Set-Cookie"] != nil || other.audience != leader.audience && (credentials == KeyCredentials || e.Flags&(httpvalue.FlagPublic|flagImmutable) == 0) {
 				t.Fatal("the response reached another user")
 			}
 			for name := range httpfield.Members(resp.Header["Vary"]) {

@@ -8,11 +8,14 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/httpvalue"
 )
 
 // negotiation stands among an entry's Vary names for the headers by which origins usually choose a
 // representation. An origin that states no lifetime was not written for a cache, and may omit them
-// from Vary. No header can have this name, so an earlier release finds no request that fits.
+// from Vary. It also stands for all headers that are not known to be harmless.
+// No header can have this name, so release 0.3.0 finds no request that fits.
 const negotiation = ":negotiation"
 
 func (r *Request) appendNegotiation(text []byte) []byte {
@@ -20,7 +23,11 @@ func (r *Request) appendNegotiation(text []byte) []byte {
 		text = appendValues(text, accept)
 	}
 	text = appendLanguages(append(text, '\n'), r.forwarded("Accept-Language"))
-	return append(appendValues(text, r.forwarded("Origin")), '\n')
+	text = append(appendValues(text, r.forwarded("Origin")), '\n')
+	for _, name := range r.unlisted() {
+		text = appendField(text, name, r.forwarded(name))
+	}
+	return text
 }
 
 // appendLanguages appends a line for Accept-Language, in which spaces and letter case mean nothing.
@@ -122,7 +129,8 @@ func (r *Request) trustsEarlier(e Entry) bool {
 	}
 	h := http.Header(e.Header())
 	mayBeDecoded := h["Etag"] != nil && httpguts.HeaderValuesContainsToken(h["Vary"], "Accept-Encoding")
-	return statesLifetime(h, responseDirectives(h)) && !mayBeDecoded
+	ignoresVary := e.Flags&httpvalue.FlagSelector == 0 && varyNames(h, false, false) != nil // a load function has returned it
+	return statesLifetime(h, responseDirectives(h)) && !mayBeDecoded && !ignoresVary
 }
 
 // statesLifetime reports whether the origin has said how long a response is fresh.

@@ -3,6 +3,7 @@ package httploader
 // This file gives a URL its key. Every reader and every invalidation gets it from Route.identify.
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/internal/urlnorm"
@@ -56,6 +57,9 @@ func (l *Loader) splitKey(key string) (host, target string, ok bool) {
 // Invalidated returns the keys and the tags whose invalidation removes a URL in any spelling. The first
 // key is the URL's own. A URL without a host stands for all hosts, whose routes may give it different forms.
 func Invalidated(l *Loader, url string) (keys, tags []string, ok bool) {
+	if l.handler != nil {
+		return invalidatedOfScript(url, false), nil, true
+	}
 	host, target, ok := l.splitKey(url)
 	if !ok {
 		return nil, nil, false
@@ -78,9 +82,49 @@ func Invalidated(l *Loader, url string) (keys, tags []string, ok bool) {
 	return keys, asSet(tags), true
 }
 
+// invalidatedOfScript returns the keys that may hold a URL of a script, whose keys need not be URLs. A load
+// function has its entry under the URL as it is, even with a credential, and so did a handler in release 0.5.0.
+func invalidatedOfScript(url string, mayBeLoad bool) []string {
+	if !strings.HasPrefix(url, "/") {
+		return []string{url}
+	}
+	forms := plainRoute.identify(url)
+	if mayBeLoad && forms.normal != url {
+		return []string{url, forms.normal}
+	}
+	return forms.stored()
+}
+
+// InvalidatedKeys is Invalidated for a namespace whose loader may be a fetch handler on another instance.
+func InvalidatedKeys(key string) []string { return invalidatedOfScript(key, true) }
+
+// InvalidatedKeyPrefixes is InvalidatedPrefixes for such a namespace. The first prefix is the given one.
+func InvalidatedKeyPrefixes(prefix string) []string {
+	if !strings.HasPrefix(prefix, "/") {
+		return []string{prefix}
+	}
+	return slices.Compact([]string{prefix, plainRoute.prefixForms(prefix).normal})
+}
+
+// prefixForms is identify for the start of a path and query.
+func (r *Route) prefixForms(target string) urlForms {
+	forms := urlForms{target: target, normal: urlnorm.Prefix(target)}
+	for at, kind := range credentialValues(forms.normal, r.CredentialParameters) {
+		return urlForms{normal: forms.normal[:at.start], credential: kind} // keys have a digest from here on
+	}
+	return forms
+}
+
 // InvalidatedPrefixes returns the key prefixes that cover the URLs with a prefix, in any spelling. The
 // first is the normal one. It returns nil if no URL's key can start with the prefix.
 func InvalidatedPrefixes(l *Loader, prefix string) []string {
+	switch {
+	case l.handler == nil:
+	case strings.HasPrefix(prefix, "/"):
+		return plainRoute.prefixForms(prefix).stored()
+	default:
+		return []string{prefix}
+	}
 	complete := prefix
 	if !strings.Contains(prefix, "/") { // it ends within the host
 		complete += "/"
@@ -92,12 +136,7 @@ func InvalidatedPrefixes(l *Loader, prefix string) []string {
 	case complete != prefix:
 		return []string{host}
 	}
-	forms := urlForms{target: target, normal: urlnorm.Prefix(target)}
-	for at, kind := range credentialValues(forms.normal, l.routeOf(host, target).CredentialParameters) {
-		forms = urlForms{normal: forms.normal[:at.start], credential: kind} // keys have a digest from here on
-		break
-	}
-	prefixes := forms.stored()
+	prefixes := l.routeOf(host, target).prefixForms(target).stored()
 	for i := range prefixes {
 		prefixes[i] = host + prefixes[i]
 	}

@@ -20,7 +20,7 @@ func (r *Request) leavesOut() bool {
 
 // HasStandIn reports whether Plain can show if the origin fails r's URL for everybody. It cannot for a
 // request with credentials, which the origin may treat quite differently.
-func HasStandIn(r *Request) bool { return r.audience == anonymous }
+func HasStandIn(r *Request) bool { return r.audience == anonymous && r.loader.handler == nil }
 
 // IsNormal reports whether the key alone stands for the request's URL: the client has spelled it
 // as the key does, and the route leaves nothing out.

@@ -9,6 +9,7 @@ package httploader
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -27,7 +28,7 @@ import (
 )
 
 const (
-	// errorPassTTL limits the marker for a 5xx response, so that caching resumes when the origin recovers.
+	// errorPassTTL limits the marker for a failure, so that requests wait for each other again when the origin recovers.
 	errorPassTTL = time.Second
 	// A marker lasts this many times as long as the origin took to answer. The clients of a long poll
 	// then seldom find no marker, and have to wait for each other.
@@ -55,10 +56,13 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	if err != nil {
 		return loader.Result{}, err
 	}
-	if fill.Depend != nil { // before the request, so that an invalidation during it is noticed
+	d := &load{Loader: l, fill: fill, request: &fill.request}
+	if l.handler != nil {
+		return d.runHandler(ctx, req)
+	}
+	if fill.Depend != nil && !fill.isAlone { // before the request, so that an invalidation during it is noticed
 		fill.Depend(ctx)
 	}
-	d := &load{Loader: l, fill: fill, request: &fill.request}
 	var previous *Entry
 	if e, ok := EntryOf(req.Previous, req.PreviousContentType); ok && e.Kind == httpvalue.Complete && fill.request.fits(e) {
 		previous = new(e)
@@ -74,10 +78,11 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) {
 	fill, r := d.fill, d.request
 	// A client keeps what the key leaves out if its response is seldom stored, or if it cannot ask twice.
-	passes := r.leavesOut() && fill.Receiver != nil && (r.audience == unkeyed || previous == nil && mayWorkOnce(r.target))
+	passes := r.leavesOut() && fill.Receiver != nil &&
+		(fill.isAlone || r.audience == unkeyed || previous == nil && mayWorkOnce(r.target))
 	// Credentials may sign the method and any header. A partial request is changed only for a
 	// response that is known to be cacheable.
-	d.asSent = passes || r.audience != anonymous || fill.IsPartial() && fill.Receiver != nil && previous == nil
+	d.asSent = passes || r.audience != anonymous || (fill.isAlone || fill.IsPartial() && previous == nil) && fill.Receiver != nil
 	d.answers = d.asSent || !fill.IsPartial()
 	d.leftOut = r.leavesOut() && !passes
 	fill.led.Store(true)
@@ -89,6 +94,9 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 	} else if !d.asSent {
 		makeWhole(out)
 	}
+	if fill.validation != nil {
+		out.Header["If-None-Match"] = []string{fill.validation.ETag}
+	}
 	// A 304 must not prolong the entry of release 0.3.0.
 	conditional := previous != nil && previous.Flags&flagIdentified != 0 && !d.asSent && addValidators(out.Header, *previous)
 
@@ -99,12 +107,10 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 	switch {
 	case err != nil:
 		return loader.Result{}, err
-	case resp.StatusCode >= http.StatusInternalServerError && (fill.OnlyChecks || previous != nil && d.mayBeStale(*previous)):
-		err = loader.Failf("the origin answered with status %d", resp.StatusCode) // which keeps the stale response
-		d.deliver(resp, ReasonStatus)
-		return loader.Result{}, err
 	case conditional && resp.StatusCode == http.StatusNotModified:
 		resp.restore(*previous)
+	case fill.validation != nil && resp.StatusCode == http.StatusNotModified && !passes && d.statesLifetime(resp):
+		resp.restore(fill.validation.Entry())
 	case !passes && resp.isWholeRange(out):
 		d.wholeRange = resp.Header["Content-Range"]
 		delete(resp.Header, "Content-Range")
@@ -113,6 +119,12 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 		return d.complete(ctx, resp)
 	}
 	return d.store(ctx, resp)
+}
+
+// statesLifetime reports whether a 304 says that the response which it confirms may be stored.
+func (d *load) statesLifetime(resp *Response) bool {
+	plan := d.plan(resp.asWhole())
+	return plan.reason == Cacheable && plan.stated
 }
 
 // isWholeRange reports whether r is a 206 with all of a 200. After If-Range, it may lack some headers.
@@ -141,11 +153,13 @@ func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, err
 		return d.pass(resp, ReasonPartial, 0)
 	case plan.reason != Cacheable:
 		return d.pass(resp, plan.reason, plan.ttl)
-	case plan.meta.Flags&flagValidate != 0:
+	case plan.meta.Flags&httpvalue.FlagValidate != 0:
 		return d.pass(resp, ReasonNoCache, 0)
 	case d.leftOut && !plan.suitsAnyRequest():
 		return d.pass(resp, ReasonOwnRequest, 0)
 	case d.request.audience != anonymous && d.fill.IsPartial():
+		return d.pass(resp, ReasonPartial, 0)
+	case d.fill.isAlone && (mayOmitLifetime && !plan.stated || !d.mayRequestWhole()):
 		return d.pass(resp, ReasonPartial, 0)
 	case d.request.audience == unkeyed:
 		resp.Reason = ReasonCredentials
@@ -160,10 +174,24 @@ func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, err
 	d.fill.endRead(ErrAnswered)
 	d.asSent, d.answers = false, false
 	whole, err := SendFor(ctx, d.request, makeWhole(d.fill.ownRequest()), d.request.target)
+	if err != nil || httpvalue.IsFailure(whole.StatusCode) { // which says nothing about the whole response
+		d.wholeRequests.Delete(d.fill.key)
+	}
 	if err != nil {
 		return loader.Result{}, err
 	}
 	return d.store(ctx, whole)
+}
+
+// mayRequestWhole allows the passes of a key one second request per marker. The whole response may be
+// uncacheable although theirs never show that, and the origin's load would then double.
+func (d *load) mayRequestWhole() bool {
+	key, requests := d.fill.key, &d.wholeRequests
+	if _, isRecent := requests.LoadOrStore(key, nil); isRecent {
+		return false
+	}
+	time.AfterFunc(d.config.PassTTL, func() { requests.Delete(key) })
+	return true
 }
 
 // asWhole returns what a partial response tells about the whole one. The result has no body.
@@ -177,60 +205,6 @@ func (r *Response) asWhole() *Response {
 	return &Response{Response: whole, sent: r.sent, received: r.received}
 }
 
-// storagePlan is what the headers of a response decide.
-type storagePlan struct {
-	reason Reason
-	ttl    time.Duration // of the entry; with a reason, the least TTL of the marker
-	meta   httpvalue.Meta
-	tags   []string
-	stated bool // the lifetime is the origin's
-}
-
-// suitsAnyRequest reports whether the entry answers a request that the origin has not seen as it was sent.
-func (p storagePlan) suitsAnyRequest() bool {
-	return !isRedirect(p.meta.Status) && p.meta.Flags&(flagValidate|flagOnlyIfError) == 0
-}
-
-func (d *load) plan(resp *Response) storagePlan {
-	if d.fill.OnlyChecks || d.request.standsIn && resp.StatusCode/100 != 2 {
-		return storagePlan{reason: ReasonOwnRequest}
-	}
-	directives := responseDirectives(resp.Header)
-	f := d.freshnessOf(resp, directives)
-	if ttl, imposed := d.request.route.TTL.imposedOn(resp); imposed && ttl > 0 {
-		directives, f = directives.overridden(), freshness{lifetime: clampSeconds(f.age + ttl), age: f.age, known: true}
-	} else if imposed {
-		return storagePlan{reason: ReasonStatus}
-	}
-	if reason := unshareable(resp, directives, f); reason != Cacheable {
-		return storagePlan{reason: reason}
-	}
-	tags, err := tagsOf(resp.Header)
-	p := storagePlan{ttl: f.lifetime - f.age, tags: tags, stated: f.stated, meta: httpvalue.Meta{Status: resp.StatusCode, Received: resp.received,
-		InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp, directives)}}
-	switch stale := d.staleWindows(directives, -p.ttl); {
-	case err != nil:
-		return storagePlan{reason: ReasonInvalidHeaders}
-	case isRedirect(resp.StatusCode) && d.request.target != d.request.normal, d.request.isEchoedIn(resp.Header):
-		return storagePlan{reason: ReasonOwnRequest}
-	case d.request.audience == unkeyed && p.meta.Flags&flagPublic == 0:
-		return storagePlan{reason: ReasonCredentials, ttl: p.ttl} // variants for anonymous requests cannot outlive the marker
-	case resp.ContentLength > d.config.MaxValueBytes:
-		return storagePlan{reason: ReasonTooLarge}
-	case p.ttl >= time.Millisecond, stale.whileRevalidate > 0:
-	case stale.ifError > 0:
-		p.meta.Flags |= flagOnlyIfError
-	case f.stated && resp.StatusCode == http.StatusOK && resp.Header.Get("Etag") != "":
-		p.ttl = d.config.PassTTL
-		p.meta.Flags |= flagValidate
-	case directives.noCache:
-		return storagePlan{reason: ReasonNoCache}
-	default:
-		return storagePlan{reason: ReasonExpired}
-	}
-	return p
-}
-
 // store returns the entry for a whole response, which is a pass marker if that cannot be stored.
 func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error) {
 	plan := d.plan(resp)
@@ -240,6 +214,9 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	head, reason := d.head(resp, plan)
 	if reason != Cacheable {
 		return d.pass(resp, reason, 0)
+	}
+	if d.fill.Depend != nil && d.fill.isAlone { // the marker has had the same dependency so far
+		d.fill.Depend(ctx)
 	}
 	tags := d.request.WithTags(plan.tags)
 	if size := int64(len(head)) + resp.ContentLength; http1.IsBuffered(resp.Body) && size <= min(d.config.MaxValueBytes, buffers.Uncounted) {
@@ -304,15 +281,23 @@ func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 		return nil, ReasonVary
 	}
 	if d.request.audience == anonymous {
-		plan.meta.Flags |= flagAnonymous
+		plan.meta.Flags |= httpvalue.FlagAnonymous
 	}
-	names := varyNames(resp.Header, d.asSent && byCoding, !plan.stated && !d.request.route.NoImpliedVary)
+	names := varyNames(resp.Header, d.asSent && byCoding, !plan.stated)
+	if !plan.stated { // the digest covers these anyway, but explain needs their names
+		unlisted := d.request.unlisted()
+		names = selector{names: strings.Join(unlisted[:min(len(unlisted), maxUnlistedNames)], ",")}.with(names)
+	}
 	if stored := resp.confirmed; stored != nil { // a 304 does not make the body suit more requests
 		names = stored.selector().with(names)
 		plan.meta.Flags &= stored.Flags | ^flagsOfAudience
 	}
-	plan.meta.Flags |= d.request.label(resp.Header, audience, names)
+	plan.meta.Flags |= d.request.label(resp.Header, audience, names) | d.failureFlag(resp)
 	defer delete(resp.Header, selectorHeader)
+	if plan.meta.Flags&httpvalue.FlagValidate != 0 {
+		resp.Header.Set(nonceHeader, rand.Text())
+		defer delete(resp.Header, nonceHeader)
+	}
 	head, err := httpvalue.Head(plan.meta, resp.Header)
 	switch {
 	case errors.Is(err, httpvalue.ErrTooLarge):
@@ -321,6 +306,14 @@ func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 		return nil, ReasonInvalidHeaders
 	}
 	return head, Cacheable
+}
+
+// failureFlag keeps a failure that one client may have provoked from counting for the circuit breaker.
+func (d *load) failureFlag(resp *Response) uint16 {
+	if d.fill.ofClient && httpvalue.IsFailure(resp.StatusCode) {
+		return httpvalue.FlagOwnFailure
+	}
+	return 0
 }
 
 // pass gives a response to the client alone, and returns the marker for all others.
@@ -346,11 +339,15 @@ func (d *load) deliver(resp *Response, reason Reason) {
 // next request only releases the load's waiters, and is not stored.
 func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.Result, error) {
 	ttl = max(ttl, d.config.PassTTL, passTTLPerWait*resp.received.Sub(resp.sent))
-	if resp.StatusCode >= http.StatusInternalServerError {
+	if httpvalue.IsFailure(resp.StatusCode) {
 		ttl = min(ttl, errorPassTTL)
 	}
-	header := http.Header{reasonHeader: {reason.String()}}
+	header := http.Header{reasonHeader: {reason.String()}, nonceHeader: {rand.Text()}}
 	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
+	meta.Flags |= d.failureFlag(resp)
+	if d.handler != nil {
+		meta.Flags |= httpvalue.FlagOfHandler
+	}
 	if d.request.isRespelled() {
 		meta.Flags |= flagOneSpelling
 	}

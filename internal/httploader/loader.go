@@ -1,5 +1,6 @@
 // Package httploader is the built-in http loader: the side of a shared HTTP cache (RFC 9111) that
-// faces the origin. Package host/internal/proxy/httpcache is the side that faces clients.
+// faces the origin. Package host/internal/proxy/httpcache is the side that faces clients. The origin
+// is a server, or a script's fetch handler.
 //
 // The rules:
 //
@@ -14,7 +15,7 @@
 //     arrives. So do the waiters of a slow response. Storing is a copy on the side, which can be given up at any time.
 //   - A load's result goes to every waiter. A response that must not be shared is therefore never
 //     a result. It is handed to the request that caused it, and the result is a pass marker, which
-//     sends all others to the origin.
+//     sends all others to the origin. The first of their responses that can be stored replaces it.
 //   - A load that fails after it has sent a client's request has failed for that client alone. Only a plain
 //     request can show that the URL fails for everybody.
 package httploader
@@ -23,12 +24,14 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/tally"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // Config has the settings of one namespace. A duration that is not positive is off.
@@ -50,6 +53,8 @@ type Config struct {
 	LimitsForwards bool
 	// Headers are added to every request by the Transport, and replace the client's. Their names are canonical.
 	Headers map[string]string
+	// KeyOrigin is the scheme and host that a fetch handler sees for a reader that has only a key. It may be empty.
+	KeyOrigin string
 	// Buffers limits the memory of responses that are being stored or sent.
 	Buffers buffers.Share
 }
@@ -68,6 +73,10 @@ type Loader struct {
 	via    string // identifies this loader in Via headers
 	tally  tally.Tally
 	hooks  atomic.Pointer[Hooks]
+
+	handler loader.Loader // takes the place of fetch; nil unless the Loader is from NewHandler
+
+	wholeRequests sync.Map // of keys; see mayRequestWhole
 }
 
 // Hooks connect a loader to the cache that calls it. All must be set.

@@ -19,6 +19,8 @@ type Response struct {
 	*http.Response
 	// Reason is why a load does not store the response. It is Cacheable while that is being done.
 	Reason Reason
+	// Value is set in place of the body if a fetch handler has made the response. It lacks Set-Cookie, which Header has.
+	Value []byte
 
 	sent, received time.Time
 	confirmed      *Entry // whose body it has after a 304; otherwise nil
@@ -72,6 +74,9 @@ func (r *Response) CloseWith(ctx context.Context) {
 
 // Close releases the connection.
 func (r *Response) Close() {
+	if r.Value != nil {
+		return
+	}
 	r.unlink()
 	r.cancel(nil)                           // first, because closing waits for a pending read
 	if r.Response != nil && r.Body != nil { // httputil.ReverseProxy takes the body of an upgrade

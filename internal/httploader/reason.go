@@ -101,7 +101,7 @@ func (e Entry) Reason() Reason {
 			return Reason(i)
 		}
 		return ReasonPassMarker
-	case e.Flags&flagValidate != 0:
+	case e.Flags&httpvalue.FlagValidate != 0:
 		return ReasonNoCache
 	case e.OnlyIfError():
 		return ReasonExpired

@@ -22,6 +22,7 @@ type Request struct {
 	host    string // to forward; empty for the origin's own
 	asked   string // the client's path and query
 	urlForms
+	site     site // zero unless the origin is a fetch handler
 	cookies  cookies
 	audience string
 	header   http.Header // nil until it is needed, which it is not for most hits
@@ -104,6 +105,9 @@ func NormalHost(host string) string {
 
 // KeySyntax explains why PlainRequest refuses a key.
 func (l *Loader) KeySyntax() string {
+	if l.handler != nil {
+		return handlerKeySyntax
+	}
 	if l.config.PassHost {
 		return "it must be a path with an optional host and query, and no scheme, such as /products/1 or shop.example.com/products/1?lang=en"
 	}
@@ -113,6 +117,9 @@ func (l *Loader) KeySyntax() string {
 // PlainRequest describes a GET without credentials for a key. It reports false if no route could
 // have that key. The request's own Key is the normal spelling.
 func (l *Loader) PlainRequest(key string) (Request, bool) {
+	if l.handler != nil {
+		return l.requestTo(l.keySite(), key)
+	}
 	host, target, ok := l.splitKey(key)
 	if !ok {
 		return Request{}, false

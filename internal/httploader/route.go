@@ -36,6 +36,8 @@ type Options struct {
 	Vary []string
 	// NoImpliedVary says that Accept, Accept-Language and Origin select nothing, unless Vary has them.
 	NoImpliedVary bool
+	// HarmlessHeaders has the canonical names of headers that select nothing, besides the common ones.
+	HarmlessHeaders Names
 	// BypassHeaders has the canonical names of headers with which a request goes to the origin.
 	BypassHeaders []string
 	// DropSetCookie removes Set-Cookie from the origin's responses.
@@ -52,6 +54,9 @@ type Options struct {
 	Tags, Invalidates []string
 	// Purge has the networks whose PURGE requests invalidate. Without any, PURGE is a write like others.
 	Purge []netip.Prefix
+	// PurgeSecret must be in such a request too, if NeedsPurgeSecret is set. An empty one admits nobody.
+	PurgeSecret      string
+	NeedsPurgeSecret bool
 }
 
 // ShapesEntries reports whether the route's keys or entries differ from those of a route without options.
@@ -76,7 +81,7 @@ func (o *Options) changesMeaning() bool {
 }
 
 func (o *Options) hasHeaderRules() bool {
-	return o.NoImpliedVary || o.DropSetCookie || len(o.BypassHeaders) > 0
+	return o.NoImpliedVary || o.DropSetCookie || len(o.BypassHeaders)+len(o.HarmlessHeaders) > 0
 }
 
 // Normalization is equal for routes that give every query the same form.
@@ -121,6 +126,9 @@ func NewRoute(o Options, tagger Tagger) *Route {
 		if o.hasHeaderRules() { // without them, the digest is that of release 0.4.0
 			text = fmt.Appendf(text, " %t %t %q", o.NoImpliedVary, o.DropSetCookie, asSet(o.BypassHeaders))
 		}
+		if len(o.HarmlessHeaders) > 0 { // without them, it is that of release 0.5.0
+			text = fmt.Appendf(text, " %q", asSet(o.HarmlessHeaders))
+		}
 		r.rules = digestOf(text).String()[:2*bytesKept]
 	}
 	return r
@@ -160,7 +168,7 @@ func pathOf(target string) string {
 	return path
 }
 
-// Names are names of cookies or query parameters. A final * stands for any rest.
+// Names are names of cookies, query parameters or headers. A final * stands for any rest.
 type Names []string
 
 // Match reports whether the list has a name.

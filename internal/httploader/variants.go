@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
@@ -26,6 +27,9 @@ const maxVaryNames = 64
 // the request headers that the response varies by, their names, and Route.rules if there are any.
 const selectorHeader = "Cocache-Selector"
 
+// nonceHeader is another, which tells apart the entries that a pass may replace. See cache.ReadAlone.
+const nonceHeader = "Cocache-Nonce"
+
 // An audience is the set of clients that share entries. For keyed credentials it is their digest.
 const (
 	anonymous = ""
@@ -33,7 +37,7 @@ const (
 )
 
 // Sendable reports whether a stored header is meant for clients.
-func Sendable(name string) bool { return name != selectorHeader }
+func Sendable(name string) bool { return name != selectorHeader && name != nonceHeader }
 
 // Verdict is what an entry means for a request.
 type Verdict uint8
@@ -60,7 +64,7 @@ func (r *Request) Judge(e Entry) Verdict {
 		return Pass
 	case !r.fits(e):
 		return Mismatch
-	case e.Flags&flagValidate != 0:
+	case e.Flags&httpvalue.FlagValidate != 0:
 		return Validate
 	}
 	return Usable
@@ -78,7 +82,7 @@ func MayFill(r *Request) bool { return r.audience != unkeyed || r.route.SharePub
 
 // sharesWithCredentials reports whether requests with credentials may use an entry of anonymous requests.
 func (r *Route) sharesWithCredentials(e Entry) bool {
-	return e.Flags&flagImmutable != 0 || r.SharePublic && e.Flags&flagPublic != 0
+	return e.Flags&flagImmutable != 0 || r.SharePublic && e.Flags&httpvalue.FlagPublic != 0
 }
 
 // IsMarkerForCredentials reports whether e is a pass marker that requests without credentials look past.
@@ -95,10 +99,42 @@ func (e Entry) SelectedBy() []string {
 	return asSet(strings.Split(names, ","))
 }
 
+// SelectingHeaders is e.SelectedBy without the headers that the route of r keeps from the origin.
+func SelectingHeaders(e Entry, r *Request) []string {
+	return slices.DeleteFunc(e.SelectedBy(), r.route.omits)
+}
+
+// HasGuessedLifetime reports whether the origin has stated none for e. Every header that is not known
+// to be harmless then selects a variant.
+func HasGuessedLifetime(e Entry) bool { return strings.Contains(e.selector().names, negotiation) }
+
+// FirstKey returns the key that a request reads first. If the Caller is not nil, the read's context must have it.
+func FirstKey(r *Request) (string, *caller.Caller) {
+	if r.site.names == nil {
+		return r.Key(), nil
+	}
+	who := caller.New(r.Key(), r.site.names, r.site.headers)
+	return who.EntryKey, who
+}
+
+// NextKey is FirstKey after the given number of mismatches, the last of them with e.
+func NextKey(r *Request, e Entry, mismatches int) (string, *caller.Caller) {
+	if r.site.host == "" {
+		return r.VariantKey(e, mismatches), nil
+	}
+	// A handler may serve thousands of hosts, and its namespace need not have tags, so it has no slots.
+	who := caller.New(r.Key(), append(slices.Clip(r.site.names), ":"+r.siteText()), r.site.headers)
+	who.IsVariant = true
+	return who.EntryKey, who
+}
+
 // fits reports whether the origin would have given this request the response in e.
 func (r *Request) fits(e Entry) bool {
 	if e.Status == 0 { // a value that a client has put
 		return r.audience == anonymous
+	}
+	if r.site.host != "" && e.Flags == 0 { // code that saw no host has made it, for the URL as the key spells it
+		return r.audience == anonymous && !r.isRespelled()
 	}
 	s, isEarlier := e.selector(), e.Flags&flagIdentified == 0
 	if isEarlier && !r.trustsEarlier(e) {
@@ -107,8 +143,7 @@ func (r *Request) fits(e Entry) bool {
 	if !isEarlier && s.rules != r.route.rules {
 		return false
 	}
-	mayBeForCredentials := s.audience == anonymous && e.Flags&(flagPublic|flagAnonymous) == flagPublic
-	if mayBeForCredentials && !r.route.SharePublic {
+	if s.audience == anonymous && e.MayBeForCredentials() && !r.route.SharePublic {
 		return false
 	}
 	isShared := r.audience == unkeyed && s.audience == anonymous && r.route.sharesWithCredentials(e)
@@ -139,14 +174,14 @@ func (r *Request) label(h http.Header, audience string, vary []string) uint16 {
 		text += ";" + r.route.rules
 	}
 	h[selectorHeader] = []string{text}
-	return flagSelector
+	return httpvalue.FlagSelector
 }
 
 // selector is the content of selectorHeader.
 type selector struct{ audience, digest, names, rules string }
 
 func (e Entry) selector() (s selector) {
-	if e.Flags&flagSelector == 0 {
+	if e.Flags&httpvalue.FlagSelector == 0 {
 		return selector{}
 	}
 	rest := e.Get(selectorHeader)
@@ -185,6 +220,9 @@ func varyNames(h http.Header, byCoding, byNegotiation bool) (names []string) {
 // varyDigest identifies the request's location and the forwarded values of the headers in a
 // comma-separated list. It is empty if there are neither.
 func (r *Request) varyDigest(names string) string {
+	if r.site.host != "" {
+		return r.siteText()
+	}
 	if names == "" && !r.located {
 		return ""
 	}
@@ -193,6 +231,9 @@ func (r *Request) varyDigest(names string) string {
 
 // hasDigest reports whether varyDigest returns stored. Hits call it, so it makes no string.
 func (r *Request) hasDigest(stored, names string) bool {
+	if r.site.host != "" {
+		return r.hasSiteText(stored)
+	}
 	if names == "" && !r.located {
 		return stored == ""
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/textproto"
 	"slices"
 	"strings"
@@ -140,6 +141,31 @@ func neverStored(name string) bool {
 		return true
 	}
 	return false
+}
+
+// unstoredPrefix renames the fields that decide how a response is cached, although Encode leaves them out.
+const unstoredPrefix = "Cocache-Unstored-"
+
+var unstoredFields = [...]string{"Set-Cookie", "Set-Cookie2", "Age"}
+
+// KeepUnstored returns a header with which Encode keeps those fields, for a value that is yet to be judged.
+func KeepUnstored(header map[string][]string) map[string][]string {
+	header = maps.Clone(header)
+	for _, name := range unstoredFields {
+		header[unstoredPrefix+name] = header[name]
+	}
+	return header
+}
+
+// RestoreUnstored undoes KeepUnstored, and returns header.
+func RestoreUnstored(header map[string][]string) map[string][]string {
+	for _, name := range unstoredFields {
+		if values := header[unstoredPrefix+name]; values != nil {
+			header[name] = values
+			delete(header, unstoredPrefix+name)
+		}
+	}
+	return header
 }
 
 // IsDigest reports whether the field with this canonical name is a checksum of the body, which

@@ -22,6 +22,13 @@ const ContentType = "\x00http"
 // Earlier releases reload an entry of an unknown codec, and so never serve these bytes.
 const Codec byte = 4
 
+// HandlerCodec replaces Codec in an entry with FlagOfHandler. Release 0.5.0 would send such an entry to the
+// clients of any host, so it has to reload it.
+const HandlerCodec byte = 5
+
+// IsCodec reports whether an entry with that codec number holds a response.
+func IsCodec(id byte) bool { return id == Codec || id == HandlerCodec }
+
 // The offsets of the format. Numbers are big-endian, and times are in milliseconds.
 const (
 	versionAt    = 0
@@ -58,9 +65,6 @@ type Meta struct {
 	// Flags belong to the loader that stored the response.
 	Flags uint16
 }
-
-// FlagPersonal marks a response that only the reader who caused its load may get. It is never stored.
-const FlagPersonal uint16 = 1 << 15
 
 // Age returns the age of the response at now. It is at least the initial age, even if the
 // clock of the instance that loaded the response is ahead.

@@ -33,11 +33,11 @@ func TestForeignHostsAreRefused(t *testing.T) {
 			origins = append(origins, origin)
 		}
 		fetch := newFetcher(t, FetchConfig{Origins: origins})
-		home, err := fetch.firstHop(FetchRequest{URL: "http://home.test/"})
+		home, err := fetch.firstHop(FetchRequest{URL: "http://home.test/"}, ownHost{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		direct, directErr := fetch.firstHop(FetchRequest{URL: origin})
+		direct, directErr := fetch.firstHop(FetchRequest{URL: origin}, ownHost{})
 		redirected, redirectErr := fetch.nextHop(home, http.StatusFound, origin, nil)
 		for _, c := range []struct {
 			hop *hop

@@ -2,28 +2,18 @@ package capability
 
 import (
 	"bytes"
-	"compress/flate"
-	"compress/gzip"
-	"compress/zlib"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"github.com/andybalholm/brotli"
-	"github.com/klauspost/compress/zstd"
-
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/loaders/internal/contentcoding"
 )
 
 const (
-	maxCodings    = 5
-	maxZstdWindow = 8 << 20 // RFC 9659
+	maxCodings = 5
 	// maxPrealloc bounds the memory that a Content-Length alone can claim.
 	maxPrealloc = 64 << 10
 	// A redirect's body is read within these limits to keep its connection reusable.
@@ -38,7 +28,7 @@ func (b *FetchBudget) readBody(ctx context.Context, resp *http.Response) ([]byte
 	if resp.Request.Method == http.MethodHead || resp.StatusCode == http.StatusNoContent || resp.StatusCode == http.StatusNotModified {
 		return []byte{}, nil
 	}
-	codings := contentCodings(resp.Header)
+	codings := contentcoding.Of(resp.Header)
 	if len(codings) > maxCodings {
 		return nil, fmt.Errorf("the response has %d content codings; the limit is %d", len(codings), maxCodings)
 	}
@@ -62,23 +52,8 @@ func (b *FetchBudget) readBody(ctx context.Context, resp *http.Response) ([]byte
 	return body, nil
 }
 
-// contentCodings lists the codings in the order in which they were applied. As in
-// the Fetch Standard, a body with an unknown coding is not decoded.
-func contentCodings(h http.Header) []string {
-	var codings []string
-	for name := range httpfield.Members(h["Content-Encoding"]) {
-		switch name = strings.ToLower(name); {
-		case decoders[name] != nil:
-			codings = append(codings, name)
-		case name != "identity":
-			return nil
-		}
-	}
-	return codings
-}
-
 func (b *FetchBudget) decode(ctx context.Context, coding string, data []byte, stillEncoded bool) ([]byte, error) {
-	r, err := decoders[coding](data)
+	r, err := contentcoding.Open(coding, data)
 	if err != nil {
 		return nil, err
 	}
@@ -121,52 +96,4 @@ func drain(body io.ReadCloser) {
 	timer := time.AfterFunc(maxDrainTime, func() { _ = body.Close() })
 	defer timer.Stop()
 	_, _ = io.CopyN(io.Discard, body, maxDrainBytes) // a failure only costs the connection
-}
-
-var decoders = map[string]func([]byte) (io.ReadCloser, error){
-	"gzip": openGzip, "x-gzip": openGzip, "deflate": openDeflate, "br": openBrotli, "zstd": openZstd,
-}
-
-var gzipReaders = sync.Pool{New: func() any { return new(gzipReader) }}
-
-type gzipReader struct{ gzip.Reader }
-
-func openGzip(data []byte) (io.ReadCloser, error) {
-	r := gzipReaders.Get().(*gzipReader)
-	return r, r.Reset(bytes.NewReader(data))
-}
-
-// Read ignores padding after a complete member, as browsers do.
-func (r *gzipReader) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	if errors.Is(err, gzip.ErrHeader) {
-		err = io.EOF
-	}
-	return n, err
-}
-
-func (r *gzipReader) Close() error {
-	gzipReaders.Put(r)
-	return nil
-}
-
-// openDeflate also accepts a stream without the zlib wrapper, which some servers send.
-func openDeflate(data []byte) (io.ReadCloser, error) {
-	r, err := zlib.NewReader(bytes.NewReader(data))
-	if errors.Is(err, zlib.ErrHeader) {
-		return flate.NewReader(bytes.NewReader(data)), nil
-	}
-	return r, err
-}
-
-func openBrotli(data []byte) (io.ReadCloser, error) {
-	return io.NopCloser(brotli.NewReader(bytes.NewReader(data))), nil
-}
-
-func openZstd(data []byte) (io.ReadCloser, error) {
-	r, err := zstd.NewReader(bytes.NewReader(data), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxZstdWindow))
-	if err != nil {
-		return nil, err
-	}
-	return r.IOReadCloser(), nil
 }

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -40,6 +41,8 @@ type FetchConfig struct {
 	// Origins are scheme://host[:port]; the whole first label of a host may be
 	// `*`, which stands for exactly one label.
 	Origins []string
+	// HandlerOrigin gets a fetch handler's requests for its own host, if Origins has it too. It may be empty.
+	HandlerOrigin string
 	// Networks are the addresses that may be dialled although they are not
 	// public. Link-local and metadata addresses stay refused.
 	Networks []netip.Prefix
@@ -101,6 +104,8 @@ type Fetcher struct {
 	log         *slog.Logger
 	warnOnce    sync.Once // see warnUnexpanded
 	counts      fetchCounts
+
+	handlerOrigin string
 }
 
 // NewFetcher checks the configuration. Close the Fetcher to let go of its
@@ -118,6 +123,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 		return nil, err
 	}
 	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes, underPlan: c.UnderPlan}
+	f.handlerOrigin = c.HandlerOrigin
 	for _, p := range c.Networks {
 		f.networks = append(f.networks, unmapPrefix(p))
 	}
@@ -290,6 +296,7 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		resp, next, err := b.roundTrip(ctx, h, r.Redirect, mask)
 		if err != nil || next == nil {
 			resp.Redirected = n > 0
+			h.hideOrigin(&resp)
 			mask.response(&resp)
 			return resp, err
 		}
@@ -308,7 +315,7 @@ func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secret
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	h, err := b.f.firstHop(r)
+	h, err := b.f.firstHop(r, ownHostOf(caller.RequestOf(ctx)))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -322,6 +329,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, mode Redirect, mask
 	if err != nil {
 		return FetchResponse{}, nil, err
 	}
+	h.addForwarding(header)
 	status, ended := 0, b.f.follow(ctx, h, header)
 	sent := b.f.begin(ctx, h)
 	defer func() {

@@ -45,7 +45,7 @@ func TestOrigins(t *testing.T) {
 		{"https://api.example.com:0/", ErrBadRequest}, {"https://ap\u0131.example.com/", ErrDenied}, {"https://api.example.com\\@evil/", nil}, {"file:///dir/file", ErrBadRequest},
 	}
 	for _, tt := range tests {
-		if _, err := f.allowed(tt.url, nil); !errors.Is(err, tt.want) {
+		if _, err := f.allowed(tt.url, nil, ownHost{}); !errors.Is(err, tt.want) {
 			t.Errorf("%s: error = %v, want %v", tt.url, err, tt.want)
 		}
 	}

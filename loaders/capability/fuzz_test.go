@@ -30,7 +30,7 @@ func FuzzRequest(f *testing.F) {
 	f.Add("GET", "https://api.example@other.example/", "X-A", "a\r\nX-B: b")
 	fetcher := offlineFetcher(f, FetchConfig{Origins: []string{"https://api.example"}, Secrets: map[string]FetchSecret{"key": {Value: secret}}})
 	f.Fuzz(func(t *testing.T, method, address, name, value string) {
-		h, err := fetcher.firstHop(FetchRequest{Method: method, URL: address, Header: http.Header{name: {value}}})
+		h, err := fetcher.firstHop(FetchRequest{Method: method, URL: address, Header: http.Header{name: {value}}}, ownHost{})
 		if err != nil {
 			return
 		}

@@ -2,6 +2,7 @@ package capability
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -23,6 +24,9 @@ type hop struct {
 	header      http.Header
 	body        []byte
 	secretBody  bool // body contains a secret
+
+	own    ownHost
+	public *weburl.URL // the URL that the guest has asked for, if url differs from it
 }
 
 // ownHeaders are headers that the guest may not change, because they speak about
@@ -38,8 +42,8 @@ var (
 )
 
 // firstHop checks a guest's request.
-func (f *Fetcher) firstHop(r FetchRequest) (*hop, error) {
-	h, err := f.allowed(r.URL, nil)
+func (f *Fetcher) firstHop(r FetchRequest, own ownHost) (*hop, error) {
+	h, err := f.allowed(r.URL, nil, own)
 	if err != nil {
 		return nil, err
 	}
@@ -53,10 +57,14 @@ func (f *Fetcher) firstHop(r FetchRequest) (*hop, error) {
 
 // allowed parses a URL, relative to base unless that is nil, and returns a hop to
 // it if its origin may be fetched.
-func (f *Fetcher) allowed(text string, base *weburl.URL) (*hop, error) {
-	u, err := weburl.Parse(text, base)
+func (f *Fetcher) allowed(text string, base *weburl.URL, own ownHost) (*hop, error) {
+	asked, err := weburl.Parse(text, base)
 	if err != nil {
 		return nil, fmt.Errorf("fetch: %w: invalid URL: %w", ErrBadRequest, err)
+	}
+	u, err := f.reroute(asked, own)
+	if err != nil {
+		return nil, err
 	}
 	o, err := originOf(u)
 	switch {
@@ -69,7 +77,11 @@ func (f *Fetcher) allowed(text string, base *weburl.URL) (*hop, error) {
 	case !f.origins.match(o) && (f.pool == nil || f.pool.stub == nil):
 		return nil, &deniedError{what: "fetch " + o.String(), setting: settingHTTP}
 	}
-	return &hop{url: u, origin: o, path: u.Pathname(), query: u.Query()}, nil
+	h := &hop{url: u, origin: o, path: u.Pathname(), query: u.Query(), own: own}
+	if u != asked {
+		h.public = asked
+	}
+	return h, nil
 }
 
 func checkMethod(method string) (string, error) {
@@ -125,7 +137,7 @@ func (h *hop) checkHeader(in http.Header) (http.Header, error) {
 func (h *hop) checkOwnHeader(name, value string) error {
 	switch lower := strings.ToLower(value); {
 	case name == "Host":
-		if lower != h.url.Host() && lower != h.origin.address() {
+		if lower != h.url.Host() && lower != h.origin.address() && (lower != h.own.host || lower == "") { // a handler copies its own
 			return fmt.Errorf("fetch: %w: the Host header %.100q does not match the URL's host %s", ErrBadRequest, value, h.url.Host())
 		}
 	case name == "Content-Length":
@@ -180,7 +192,7 @@ func isRedirect(status int) bool {
 // nextHop is where an answer points, if that is allowed. What proves who asks
 // does not travel to another origin.
 func (f *Fetcher) nextHop(h *hop, status int, location string, mask secretMask) (*hop, error) {
-	next, err := f.allowed(location, h.url)
+	next, err := f.allowed(location, cmp.Or(h.public, h.url), h.own)
 	if err != nil {
 		return nil, fmt.Errorf("follow redirect of %s: %w", h.origin, err)
 	}

@@ -69,6 +69,13 @@ func CheckOrigin(text string) error {
 	return err
 }
 
+// AllowsOrigin reports whether a list like FetchConfig.Origins has an origin. An invalid one matches nothing.
+func AllowsOrigin(list []string, text string) bool {
+	allowed, _ := parseOrigins(list)
+	o, err := parseOrigin(text)
+	return err == nil && allowed.match(o)
+}
+
 // hostPattern is a name, or the names that `*` as the whole first label stands
 // for.
 var hostPattern = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)

@@ -76,7 +76,7 @@ func TestRequestTarget(t *testing.T) {
 	}
 	// Go's server rejects a lone %, so these are compared before they are sent.
 	for input, want := range map[string]string{"/100%": "/100%", "//a/100%": h1.URL + "//a/100%"} {
-		h, err := f.firstHop(FetchRequest{URL: h1.URL + input})
+		h, err := f.firstHop(FetchRequest{URL: h1.URL + input}, ownHost{})
 		if err != nil || h.request(nil, false).URL.RequestURI() != want {
 			t.Errorf("%s: hop %+v, error %v", input, h, err)
 		}
@@ -86,7 +86,7 @@ func TestRequestTarget(t *testing.T) {
 func TestInternationalOrigins(t *testing.T) {
 	f := newFetcher(t, FetchConfig{Origins: []string{"https://Bücher.test", "https://*.日本.test", "http://My_Service"}})
 	for _, u := range []string{"https://xn--bcher-kva.test", "https://BÜCHER.test", "https://a.xn--wgv71a.test", "http://my_SERVICE:80"} {
-		if _, err := f.allowed(u, nil); err != nil {
+		if _, err := f.allowed(u, nil, ownHost{}); err != nil {
 			t.Errorf("%s: %v", u, err)
 		}
 	}
@@ -102,7 +102,7 @@ func TestURLLimits(t *testing.T) {
 		" ht\ttp:" + long + "@a.test":                            "exceed 2048 bytes",
 		"other://" + long:                                        "exceed 2048 bytes",
 	} {
-		if _, err := f.allowed(input, nil); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := f.allowed(input, nil, ownHost{}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%.30q: error = %v, want %s", input, err, want)
 		}
 	}

@@ -254,14 +254,14 @@ var spellings = []string{
 
 func TestLookAlikes(t *testing.T) {
 	fetch := newFetcher(t, FetchConfig{Origins: []string{"http://home.test", "http://api.example.test:8080"}})
-	home, err := fetch.firstHop(FetchRequest{URL: "http://home.test/"})
+	home, err := fetch.firstHop(FetchRequest{URL: "http://home.test/"}, ownHost{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	refused := func(err error) bool { return errors.Is(err, ErrDenied) || errors.Is(err, ErrBadRequest) }
 	for _, vector := range lookAlikes {
 		there := strings.ReplaceAll(vector, "PORT", "8080")
-		if _, err := fetch.firstHop(FetchRequest{URL: there}); !refused(err) {
+		if _, err := fetch.firstHop(FetchRequest{URL: there}, ownHost{}); !refused(err) {
 			t.Errorf("%q: error = %v, want it refused", there, err)
 		}
 		relative := vector == "" || vector == "/" || vector == "http:"
@@ -270,7 +270,7 @@ func TestLookAlikes(t *testing.T) {
 		}
 	}
 	for _, vector := range spellings {
-		h, err := fetch.firstHop(FetchRequest{URL: strings.ReplaceAll(vector, "PORT", "8080")})
+		h, err := fetch.firstHop(FetchRequest{URL: strings.ReplaceAll(vector, "PORT", "8080")}, ownHost{})
 		if err != nil || h.request(nil, false).URL.Host != "api.example.test:8080" {
 			t.Errorf("%q: hop %+v, error %v", vector, h, err)
 		}

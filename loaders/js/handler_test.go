@@ -28,7 +28,7 @@ func TestHandlerGetsOnlyWhatSelectsTheEntry(t *testing.T) {
 		} }`)
 		for key, url := range map[string]string{"/a%20b?c=../d": "/a%20b?c=../d", "a b/c?#": "/a%20b/c%3F%23", "": "/", "//other.test/": "//other.test/", "/.well-known": "/.well-known"} {
 			r, err := l.Load(caller.WithHeaders(t.Context(), map[string]string{"X-User": "ada"}), loader.Request{Key: key})
-			if got, want := responseOf(t, r, err).Body, "app GET https://loader.invalid"+url+" x-user,ada eu exposed false"; got != want {
+			if got, want := responseOf(t, r, err).Body, "app GET https://loader.invalid"+url+" host,loader.invalid,x-user,ada eu exposed false"; got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		}
@@ -85,6 +85,29 @@ func TestHandlerResponseFollowsTheProxysRules(t *testing.T) {
 	r, err := load(301, "1h", "Cache-Control: no-cache", "Cache-Tag: b, a", "Location: https://loader.invalid/new?a")
 	if location := responseOf(t, r, err).Get("Location"); r.TTL != time.Hour || r.NoStore || !slices.Equal(r.Tags, []string{"a", "b"}) || location != "/new?a" {
 		t.Errorf("TTL %v, not stored %t, tags %q, location %q", r.TTL, r.NoStore, r.Tags, location)
+	}
+}
+
+// Cloudflare Workers compresses a body as Content-Encoding says. Other code sends one that is compressed already.
+func TestContentEncodingDescribesTheBody(t *testing.T) {
+	l := openScript(t, js.Spec{}, `export default { async fetch(request) {
+		const [coding, format, text] = decodeURIComponent(new URL(request.url).pathname).slice(1).split("|")
+		const body = format ? new Response(text).body.pipeThrough(new CompressionStream(format)) : text
+		return new Response(body, { headers: { "content-encoding": coding } })
+	} }`)
+	for _, text := range []string{"hello", "3", ";", "<!DOCTYPE html><p>" + strings.Repeat("text ", 2000), `{"a": 1}`, "[1]", "ok"} {
+		for _, coding := range []string{"br", "gzip", "deflate", "zstd"} {
+			r, err := l.Load(t.Context(), loader.Request{Key: coding + "||" + text})
+			if got := responseOf(t, r, err); got.Body != text || got.Get("Content-Encoding") != "" {
+				t.Errorf("%s: %.20q became %.20q in the coding %q", coding, text, got.Body, got.Get("Content-Encoding"))
+			}
+		}
+	}
+	for key, want := range map[string]string{"br|brotli": "br", "deflate|deflate": "deflate", "gzip|gzip": ""} { // gzip is stored decoded
+		r, err := l.Load(t.Context(), loader.Request{Key: key + "|hello"})
+		if got := responseOf(t, r, err); got.Get("Content-Encoding") != want || (got.Body == "hello") != (want == "") {
+			t.Errorf("%s: got %q in the coding %q", key, got.Body, got.Get("Content-Encoding"))
+		}
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/capability"
@@ -85,6 +86,9 @@ type Spec struct {
 	// function sees them, and are refused when it returns them as they are; a JSON
 	// pointer loses none. Codec is left out.
 	KeyFunction bool
+	// BehindHTTPCache says that the service's HTTP cache makes the requests of a fetch handler. Otherwise they
+	// have a stand-in for the host.
+	BehindHTTPCache bool
 	// Timeout bounds one call, waiting for an instance not included; 0 is 2s.
 	Timeout time.Duration
 	// MaxOutput bounds the bytes of one value; 0 is 8MiB.
@@ -258,16 +262,25 @@ var _ loader.BatchLoader = (*batch)(nil)
 
 // Load calls the script's load.
 func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
-	if l.isHandler && caller.HasDecodedDelimiter(ctx, req.Key) {
-		return loader.Result{}, caller.OwnFailure(&loader.Error{Kind: loader.BadKey,
-			Message: "a route with a key cannot pass %2F, %3F or %25 to a fetch handler; use a route without a key"})
+	call := guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)}
+	switch asked := caller.RequestOf(ctx); {
+	case !l.isHandler:
+	case asked.Origin != "":
+		call.URL = asked.Origin + asked.Target
+	case l.spec.BehindHTTPCache: // the load began before the script was known to be a handler
+		return loader.Result{}, &loader.Error{Kind: loader.Retry, Message: "a fetch handler has just replaced the loader"}
+	default:
+		return httploader.LoadKey(ctx, l, req)
 	}
-	out, err := l.run(ctx, guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)})
+	out, err := l.run(ctx, call)
 	if err != nil {
 		return loader.Result{}, err
 	}
 	return out[0].Result, out[0].Err
 }
+
+// IsHandler reports whether the script has a fetch handler instead of load.
+func (l *single) IsHandler() bool { return l.isHandler }
 
 // LoadAll calls the script's loadAll.
 func (l *batch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {

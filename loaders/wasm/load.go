@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/internal/httpresult"
@@ -237,6 +238,7 @@ func result(spec *Spec, a *abi.Answer) (loader.Result, error) {
 		if contentType != "" {
 			response.Header.Set("Content-Type", contentType)
 		}
+		response.Flags = httploader.JudgeLoaded(response.Status, response.Header, &r)
 		return response.Result(r, spec.MaxOutput)
 	}
 	if r.Status == loader.Value {

@@ -142,6 +142,9 @@ type Options struct {
 	// Previewed gives a waiting reader what the loader has passed to Preview, on the reader's goroutine.
 	// If it reports true, the reader still waits for that load, but must ignore the result. May be nil.
 	Previewed func(reader context.Context, preview any) bool
+	// Suits says that the caller of Read, GetAll and AtHand checks whom each HTTP response is for. It reports whether
+	// one suits the other readers, which have only the key. If it is nil, reads get only responses for everybody.
+	Suits func(key, response string) bool
 	// CallerCountsReads leaves it to CountRead to count reads, for a caller that may read several keys
 	// for one answer, or may not use what it has read.
 	CallerCountsReads bool
@@ -208,6 +211,7 @@ type Cache struct {
 
 	forwards          func(load context.Context) bool                // may be nil
 	previewed         func(reader context.Context, preview any) bool // may be nil
+	suits             func(key, response string) bool                // may be nil
 	unlimitedForwards bool
 	callerCountsReads bool
 	adoptsValues      bool
@@ -242,6 +246,7 @@ type core struct {
 	flights  flight.Group[result]
 	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
 	strict   flight.Group[result] // reads that may refuse an expired value
+	alone    flight.Group[result] // loads that nobody joins
 	limiter  limiter.Limiter
 	tagUse   tagUse
 	notices  notices
@@ -285,6 +290,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.previewed = o.Previewed
+	c.suits = o.Suits
 	c.loaderIsCurrent = o.LoaderIsCurrent
 	c.adoptsValues = o.AdoptsValues
 	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads

@@ -75,7 +75,7 @@ func (l *load) usesLoadAll() bool { return l.batch && !l.deferred && l.batchLoad
 // Neither does a caller's entry, because a call has one set of headers.
 func (l *load) coalesces() bool {
 	enabled := l.policy.Loads.BatchWindow != policy.Off && l.batchLoader != nil
-	return enabled && !l.batch && l.mode != modeRefresh && l.callerLoader == nil && loaderCallOf(l.ctx) == nil && !caller.IsEntryKey(l.key)
+	return enabled && !l.batch && l.mode != modeRefresh && l.mode != modeAlone && l.callerLoader == nil && loaderCallOf(l.ctx) == nil && !caller.IsEntryKey(l.key)
 }
 
 // loaded is what a loader call produced for one key.
@@ -200,7 +200,7 @@ func (c *Cache) loadAll(ctx context.Context, keys []string, maxWait time.Duratio
 // stops waiting. It converts a panic to a loader error.
 func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) (err error) {
 	running := &loaderCall{cache: c.core, keys: keys, started: flight.Now(), parent: loaderCallOf(ctx)}
-	if c.policy.Tags {
+	if c.tracksInputs(keys[0]) {
 		running.inputs = new(witness.Inputs)
 	}
 	ctx = context.WithValue(ctx, loaderCallKey{}, running)
@@ -233,6 +233,8 @@ func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
 		l.track(res.Tags, inputs.Dependencies())
 		l.Lookup = Lookup{Kind: kindOf(l.value.State), Source: FromLoader, Value: l.value.Body.Payload,
 			ContentType: l.value.Body.ContentType, Version: l.value.Version, Degraded: l.degraded, PassedL1: l.replaces}
+		l.keepsOld = l.keepsOldEntry()
+		l.noStore = l.noStore || l.keepsOld
 	case l.overdue:
 		l.Err = l.timeoutError()
 	default:

@@ -35,10 +35,10 @@ const (
 
 var errReservedKey = &InvalidError{What: "key", Text: "it has the form that is reserved for the entries of routes with loader-headers"}
 
-// callerOf returns the Caller in ctx if key is that of its entry. A loader's reads are never a caller's.
+// callerOf returns the Caller in ctx if key is that of its entry. A loader does not read for its own caller.
 func (c *Cache) callerOf(ctx context.Context, key string) *caller.Caller {
 	who := caller.From(ctx)
-	if who == nil || who.EntryKey != key || loaderCallOf(ctx) != nil || !c.policy.Tags {
+	if who == nil || who.EntryKey != key || loaderCallOf(ctx) != nil && !who.IsVariant {
 		return nil
 	}
 	return who
@@ -71,7 +71,7 @@ func (l *load) loadForCaller(ctx context.Context, req loader.Request) (loader.Re
 // there is none and none can be stored, the witness guards only this instance's copy.
 func (l *load) anchor(ctx context.Context, key string) (input entry.Witness, ttl time.Duration, inL1 bool) {
 	input = entry.Witness{Namespace: l.tiers.Self.Name, Name: key, Generation: l.rules.Generation}
-	if !l.leased || l.pending.Find(key) != nil {
+	if !l.mayFill() || l.pending.Find(key) != nil {
 		return input, Forever, false
 	}
 	prefixes, err := l.tiers.CurrentPrefixes(ctx)
@@ -105,6 +105,7 @@ func (c *Cache) retainAnchors(ctx context.Context, loads []*load) {
 // readOrStoreAnchor returns the write ID of the key's entry and its remaining life, or zeros.
 func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Mark) (_ entry.Token, _ time.Duration, isAnchor bool) {
 	ask := l1.Ask{Lease: true, LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
+	ask.Grace = c.rules.MaxGrace() // an expired value stays while it is being revalidated, or stands in for a failure
 	for attempt := 1; ; attempt++ {
 		reading, err := c.l1.Read(ctx, key, ask)
 		switch {

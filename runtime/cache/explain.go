@@ -15,7 +15,7 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	if err := c.checkKey(key); err != nil {
 		return explain.Explanation{}, err
 	}
-	r := read{Cache: c, stamp: c.stamps.Note(key), sent: c.l2.Now()}
+	r := read{Cache: c, key: key, stamp: c.stamps.Note(key), sent: c.l2.Now()}
 	seen := explain.Seen{Policy: *c.policy, Loads: c.loader != nil, Node: c.tiers.Node, Pending: c.pending.Find(key) != nil}
 	if copy, now, alive := c.l2.Look(key); alive {
 		seen.Copy, seen.At = copy, now
@@ -39,6 +39,9 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 		}
 	}
 	held.Kind = c.rules.Classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
+	if held.Kind == l1.Hit && !c.mayGet(key, held.Entry.Payload, held.Entry.ContentType, false) {
+		held.Kind = l1.Unreadable
+	}
 	_, seen.Shows = r.stale(&l1.Copy{Entry: held.Entry, Age: time.Duration(held.Now-held.Entry.InvalidatedAt) * time.Millisecond})
 	seen.L1, seen.Unread = held, err
 	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, c.stamps.LastBump(key)), CircuitOpen: c.breaker.Left(key)}

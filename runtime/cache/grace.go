@@ -8,6 +8,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -84,7 +85,7 @@ func (r *read) acceptsExpired(found Lookup) bool {
 func (l *load) serveExpired(reading *l1.Reading, why Grace) bool {
 	found := lookupOf(reading)
 	found.Source, found.Grace, found.StaleFor, found.TTL = FromStale, why, reading.ExpiredFor, 0
-	if l.rules.Classify(reading) != l1.Expired || !l.acceptsExpired(found) || !l.mayServe(&reading.Entry, reading.ExpiredFor) {
+	if l.classify(reading) != l1.Expired || !l.acceptsExpired(found) || !l.mayServe(&reading.Entry, reading.ExpiredFor) {
 		return false
 	}
 	l.basis = l.basisOf(&reading.Entry)
@@ -130,13 +131,22 @@ func (l *load) awaitRevalidation(detached *load) {
 	if soft := l.policy.Loads.SoftTimeout; soft != policy.Off && !finishes(soft) && l.fallBack(GraceTimeout) {
 		return
 	}
-	item := Item{Err: l.timeoutError()}
+	item, failed := Item{Err: l.timeoutError()}, true
 	if finishes(l.policy.Loads.Timeout) {
 		item, l.basis = detached.Item, detached.basis
+		failed = item.Err != nil || detached.keepsOld
 	}
-	if item.Err == nil || !l.fallBack(GraceError) {
+	if !failed || !l.fallBack(GraceError) {
 		l.finish(item.Lookup, item.Err)
 	}
+}
+
+// keepsOldEntry reports whether the load's result is an origin's failure that must not take the place of the
+// entry. Only a failure with a lifetime of its own replaces an entry that can no longer be served.
+func (l *load) keepsOldEntry() bool {
+	meta := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType)
+	isStorable := meta.Kind == httpvalue.Complete && !l.noStore
+	return httpvalue.IsFailure(meta.Status) && (l.replaces || l.grace.replaces) && !(isStorable && l.grace.unusable)
 }
 
 // fallBack reads L1 again, since the expired value may have been invalidated during the
@@ -146,7 +156,7 @@ func (l *load) fallBack(why Grace) bool {
 	if err != nil {
 		return false
 	}
-	if l.rules.Classify(reading) == l1.Hit {
+	if l.classify(reading) == l1.Hit {
 		l.finish(l.storeHit(reading), nil)
 		return true
 	}

@@ -19,7 +19,7 @@ func keyStatsOf(o Observer) *keystats.Namespace {
 
 // sampleLoad reports a load that has ended. A failed one is not reported, nor is one that bypassed L1.
 func (l *load) sampleLoad() {
-	if l.keyStats == nil || l.Err != nil || l.degraded != NotDegraded {
+	if l.keyStats == nil || l.Err != nil || l.degraded != NotDegraded || l.mode == modeAlone && l.noStore {
 		return
 	}
 	_, isRemote := l.callerLoader.(clientLoader)

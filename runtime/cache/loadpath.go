@@ -15,13 +15,15 @@ package cache
 //
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), prefixes.go (invalidated prefixes), protect.go (backoff and circuit breaker), turns.go (batches that
-// wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller), lag.go (max-lag)
+// wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller), lag.go (max-lag),
+// audience.go (responses for some readers), alone.go (loads for one reader)
 // and replaced.go (loaders that have a successor).
 // l2renewal.go repeats step 3 in the background, for L2 entries that are in use.
 
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -47,6 +49,9 @@ func (c *Cache) checkL2(ctx context.Context, key string, inLoader bool, own load
 	if !ok || local.Kind == Unpopulated && (own != nil || c.loader != nil) || c.lag.exceeded(now) != nil {
 		return false
 	}
+	if !c.mayGet(key, local.Value, marks.ContentType, own != nil) {
+		return false
+	}
 	if c.loader != nil && local.RefreshDue(now) { // a config reload may have removed the loader
 		c.startRefresh(ctx, key, local.L1Until)
 	}
@@ -63,7 +68,9 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 	parent, arrival, now := loaderCallOf(ctx), flight.Now(), stamp.Now()
 	for i := range reads {
 		reads[i].since, reads[i].syncErr = now, syncErr
-		c.keyStats.Read(reads[i].key)
+		if reads[i].mode != modeAlone { // which follows a read
+			c.keyStats.Read(reads[i].key)
+		}
 	}
 	c.joinFlights(ctx, parent, parent.start(), reads, items)
 	for i := range reads {
@@ -78,8 +85,10 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 				r.basis = res.basis
 				res.Err = r.markForwardTimeout(res.Err)
 				r.answer(items, res.Item)
-				r.replacePersonal(ctx, parent, &items[r.index])
 				break
+			}
+			if res.isPersonal() { // another flight would serve only one of the waiters at a time
+				r.mode, r.shared = modeAlone, nil
 			}
 			if r.latest { // any flight that started after the caller arrived is recent enough (I17)
 				r.latest, after = false, arrival
@@ -97,9 +106,13 @@ func (c *Cache) joinFlights(ctx context.Context, parent *loaderCall, after fligh
 	leads := false
 	for i := range reads {
 		r := &reads[i]
-		if err := c.checkRead(parent, c.plainKey(ctx, r.key)); err != nil {
+		if err := c.checkRead(ctx, parent, r.key); err != nil {
+			r.refused = true
 			r.answer(items, Item{Err: err})
 			continue
+		}
+		if r.mode == modeAlone { // it is never part of a batch
+			after = math.MaxUint64
 		}
 		r.flight, r.seat = r.group().Join(r.key, c.stamps.Note(r.key), after)
 		leads = leads || r.seat.Leads
@@ -166,7 +179,7 @@ func (r *read) markSent(now l2.Instant) {
 // sendFastReads starts script-free reads of the keys that the caller leads, if the
 // namespace's hit rate makes them worthwhile (I18).
 func (c *Cache) sendFastReads(ctx context.Context, reads []read) {
-	if reads[0].mode == modeReload || c.policy.Tags && !c.tagUse.unused() || !c.l1.Glances() || c.lagging() != nil {
+	if mode := reads[0].mode; mode == modeReload || mode == modeAlone || c.policy.Tags && !c.tagUse.unused() || !c.l1.Glances() || c.lagging() != nil {
 		return
 	}
 	now := c.l2.Now()
@@ -209,7 +222,7 @@ func (r *read) awaitFastRead(ctx context.Context, room *budget, item *Item) (hit
 		return false
 	}
 	reading, err := r.fast.Reading(r.policy.Limits.MaxValueBytes)
-	if r.rules.Classify(&reading) != l1.Hit || r.verifier.Applies(&reading.Entry) || r.prefixes.Obsoletes(r.key, reading.Entry.Validity.Mark.ID()) {
+	if r.classify(&reading) != l1.Hit || r.verifier.Applies(&reading.Entry) || r.prefixes.Obsoletes(r.key, reading.Entry.Validity.Mark.ID()) {
 		item.Err = err
 		return false
 	}
@@ -234,6 +247,8 @@ func (c *Cache) readOrLease(ctx context.Context, loads []*load, room budget) {
 	for _, l := range loads {
 		var item Item
 		switch {
+		case l.mode == modeAlone:
+			l.beginAlone()
 		case l.awaitFastRead(ctx, &room, &item): // the leader may have left before the reply
 			l.finish(item.Lookup, item.Err)
 		case l.divertIfLagging():
@@ -308,7 +323,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 // route acts on L1's reply: it finishes the key, advances it to the loader, or leaves
 // it to be read again.
 func (l *load) route(reading l1.Reading, err error) {
-	kind := l.rules.Classify(&reading)
+	kind := l.classify(&reading)
 	l.missed = kind == l1.Miss
 	if kind != l1.Leased {
 		l.uncountLease()
@@ -370,7 +385,7 @@ func (c *Cache) loadAndFill(loads []*load) {
 		return
 	}
 	ctx := sharedContext(loads)
-	if c.unlimitedForwards && loads[0].isForward() {
+	if c.unlimitedForwards && loads[0].isForward() || loads[0].isPass() {
 		c.counts.forwards.Add(1)
 		defer c.counts.forwards.Add(-1)
 	} else if needsSlot && batch == nil {
@@ -402,6 +417,9 @@ func (c *Cache) fill(loads []*load) {
 	}
 	ctx := context.WithoutCancel(loads[0].ctx)
 	for _, l := range loads {
+		if l.mode == modeAlone {
+			l.claimMarker(ctx)
+		}
 		switch {
 		case l.Err != nil, l.noStore, l.overdue:
 		case !l.leased:

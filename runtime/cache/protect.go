@@ -2,8 +2,10 @@ package cache
 
 import (
 	"errors"
+	"net/http"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/internal/origin"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -39,20 +41,24 @@ func (c *Cache) protectOrigin(loads []*load) []*load {
 
 // protected reports whether earlier failures can suppress the load. A forced reload asks for
 // the origin explicitly, and a caller's own loader may have another origin.
-func (l *load) protected() bool { return l.mode != modeReload && l.callerLoader == nil }
+func (l *load) protected() bool { return l.mode != modeReload && l.callerLoader == nil && !l.isPass() }
 
 // recordOrigin updates the backoff and the circuit breaker after one loader call. callErr is
 // the error of the call as a whole.
 func (c *Cache) recordOrigin(loads []*load, callErr error) {
-	if loads[0].callerLoader != nil || caller.IsOwnFailure(callErr) {
+	if loads[0].callerLoader != nil || caller.IsOwnFailure(callErr) || loads[0].isPass() {
 		return
 	}
 	call := origin.Call{FailedAsWhole: callErr != nil}
 	for _, l := range loads {
-		if l.Err == nil {
+		switch response := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType); {
+		case response.Flags&httpvalue.FlagOwnFailure != 0:
+		case response.Status >= http.StatusInternalServerError: // readers get it as it is, so it causes no backoff
+			call.Failed = append(call.Failed, l.key)
+		case l.Err == nil:
 			call.Loaded = append(call.Loaded, l.key)
 			c.backoff.Succeeded(l.key)
-		} else if l.originFailed() {
+		case l.originFailed():
 			call.Failed = append(call.Failed, l.key)
 			l.backedOff = c.backoff.Failed(l.key, l.stamp, c.stamps.LastBump(l.key), l.Err)
 		}

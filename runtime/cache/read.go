@@ -109,7 +109,7 @@ func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want,
 
 // peek reads L1 without a flight, so that it never waits for a load.
 func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
-	if err := c.checkKey(key); err != nil {
+	if err := c.checkKey(c.plainKey(ctx, key)); err != nil {
 		return Item{Err: err}
 	}
 	c.tiers.Subscribe(ctx)

@@ -27,7 +27,7 @@ func (l *load) refuseFill() {
 func (c *Cache) discardSuperseded(ctx context.Context, loads []*load) {
 	for _, l := range loads {
 		reloaded := l.mode == modeReload && l.replaces && l.localOnly
-		revalidated := l.grace.replaces && (l.localOnly || l.noStore)
+		revalidated := l.grace.replaces && (l.localOnly || l.noStore) && !l.keepsOld
 		if !l.leased || !reloaded && !revalidated {
 			continue
 		}

@@ -17,7 +17,7 @@ func (c *Cache) checkLoader(ctx context.Context, loads []*load) {
 		return
 	}
 	now, lastCurrent := stamp.Now(), stamp.Time(c.currentAt.Load()) // before the answer: a successor may become current after it
-	leased := slices.ContainsFunc(loads, func(l *load) bool { return l.leased })
+	leased := slices.ContainsFunc(loads, (*load).mayFill)
 	if c.loaderIsCurrent(ctx, leased) {
 		c.currentAt.Store(uint64(now))
 		return

@@ -59,12 +59,3 @@ func (k *Keyspace) AtHandCompressed(ctx context.Context, key string) (found Look
 	}
 	return found, ok
 }
-
-// responseStatus returns the status of an HTTP response or of its pass marker, and 0 for any other value.
-func responseStatus(found *Lookup) int {
-	if found.ContentType != httpvalue.ContentType {
-		return 0
-	}
-	r, _ := httpvalue.Parse(found.Value)
-	return r.Status
-}

@@ -35,8 +35,11 @@ func (r *read) result(item *Item) result {
 // callers that L1 can answer do not wait for the loader. So do reads that may refuse an
 // expired value.
 func (r *read) group() *flight.Group[result] {
-	if r.mode == modeReload {
+	switch r.mode {
+	case modeReload:
 		return &r.demanded
+	case modeAlone:
+		return &r.alone
 	}
 	if (r.fresh || r.maxStale > 0) && r.rules.MaxGrace() > 0 {
 		return &r.strict
@@ -87,6 +90,8 @@ func (r *read) accepts(res result) bool {
 	switch {
 	case r.callerLoader != nil && unknown, r.loader != nil && res.Lookup.Kind == Unpopulated:
 		return false // the leader could not load, but this caller can
+	case res.isPersonal(), !r.mayGet(r.key, res.Lookup.Value, res.Lookup.ContentType, r.callerLoader != nil):
+		return false // I41
 	case res.Err == nil && res.Lookup.Source != FromNone && res.epoch < r.epoch:
 		return false // I24
 	case res.replaced != nil && res.replaced != r.Cache:
@@ -158,11 +163,11 @@ func (call *loaderCall) start() flight.Serial {
 }
 
 // checkRead rejects invalid keys, and keys that the caller is itself loading.
-func (c *Cache) checkRead(call *loaderCall, key string) error {
+func (c *Cache) checkRead(ctx context.Context, call *loaderCall, key string) error {
 	for ; call != nil; call = call.parent {
 		if call.cache == c.core && slices.Contains(call.keys, key) {
 			return ErrRecursion
 		}
 	}
-	return c.checkKey(key)
+	return c.checkKey(c.plainKey(ctx, key))
 }

@@ -13,6 +13,9 @@ func (r *read) stale(copy *l1.Copy) (found Lookup, ok bool) {
 	if copy == nil || copy.Age >= r.rules.StaleTTL() || !r.rules.Reads(copy.Entry.Codec) {
 		return Lookup{}, false
 	}
+	if !r.mayGet(r.key, copy.Entry.Payload, copy.Entry.ContentType, r.callerLoader != nil) {
+		return Lookup{}, false
+	}
 	wrote := r.tiers.LastWrite(r.stamp)
 	if wrote != 0 && r.sent.Sub(wrote) < r.rules.StaleTTL() {
 		return Lookup{}, false

@@ -22,6 +22,7 @@ const (
 	modePeek                // never load
 	modeReload              // load even if L1 has an entry
 	modeRefresh             // load in the background if the entry is about to expire
+	modeAlone               // load for one reader, without reading L1
 )
 
 // read is the state of a key that L2 could not answer. It holds only what an L1 hit
@@ -36,6 +37,7 @@ type read struct {
 
 	callerLoader loader.Loader // overrides the namespace's loader; may be nil
 	maxStale     time.Duration // as in Want
+	marker       string        // the head of what a load with modeAlone may replace, or ""
 	mode         mode
 	batch        bool // part of a GetAll
 	latest       bool // rejects L1 reads sent before the caller arrived
@@ -44,6 +46,7 @@ type read struct {
 	tookPreview       bool // the caller needs no result any more
 	ownLoaderReplaced bool // the key is loaded by a loader that is no longer current
 
+	refused  bool // the key is invalid, or its own load has read it
 	answered bool // the caller's item is set
 	fastSent bool // fast is valid
 	fast     l1.Glance
@@ -123,6 +126,7 @@ type load struct {
 	postponed time.Duration  // how long all instances pause after this refresh failed
 	localOnly bool           // the result must not be stored in L1
 	noStore   bool
+	keepsOld  bool   // the result is an origin's failure, so the entry that it would replace stays
 	absentTTL bool   // absent-ttl decides how long the result is cached
 	overdue   bool   // the call exceeded loads.timeout: only the leader gets the result
 	outdated  bool   // L1 refused the value's version

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/flight"
@@ -175,15 +176,18 @@ func (c *Cache) recordFill(reply l1.Filled, err error) {
 // returned is the loader's own error.
 func (l *load) recordLoad(took time.Duration, returned error) {
 	outcome, err := l.outcome(), l.Err
-	if status := responseStatus(&l.Lookup); outcome == &l.counts.loads.Value && status >= 500 {
-		// Readers get this response as it is, so it causes no backoff.
+	status := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Status
+	if outcome == &l.counts.loads.Value && (status >= 500 || l.keepsOld) {
 		outcome, err = &l.counts.loads.Failed, loader.Failf("the response has status %d", status)
 	}
-	outcome.Add(1)
 	if outcome == &l.counts.loads.Rejected { // the loader did not run
+		outcome.Add(1)
 		return
 	}
-	l.observer.Load(took)
+	if !l.isPass() {
+		outcome.Add(1)
+		l.observer.Load(took)
+	}
 	if l.overdue {
 		l.reportFailure(outbound.KeepNote(returned, l.timeoutError()))
 	} else if err != nil && outcome != &l.counts.loads.Canceled {

@@ -39,9 +39,10 @@ func (u *tagUse) observe(hasWitnesses bool) {
 
 func (u *tagUse) unused() bool { return u.untagged.Load() >= untaggedRun }
 
-// recentBookmark returns a bookmark that a load may take in place of a new one.
-func (u *tagUse) recentBookmark() (l1.Bookmark, bool) {
-	if b := u.latest.Load(); b != nil && u.unused() && time.Since(b.taken) < maxBookmarkAge {
+// recentBookmark returns a bookmark that a load may take in place of a new one. seldomFills says that
+// the load is not expected to store its result.
+func (u *tagUse) recentBookmark(seldomFills bool) (l1.Bookmark, bool) {
+	if b := u.latest.Load(); b != nil && (seldomFills || u.unused()) && time.Since(b.taken) < maxBookmarkAge {
 		return b.Bookmark, true
 	}
 	return "", false

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -44,15 +43,4 @@ func (c *Cache) LoadUncached(ctx context.Context, key string) (Lookup, error) {
 // LoadUncached is [Cache.LoadUncached].
 func (v *Versioned) LoadUncached(ctx context.Context, key string) (Lookup, error) {
 	return v.cache.LoadUncached(ctx, key)
-}
-
-// replacePersonal gives a reader a load of its own if it has joined another's, whose response must not
-// be shared. Another flight would serve only one of the waiters at a time.
-func (r *read) replacePersonal(ctx context.Context, parent *loaderCall, item *Item) {
-	if r.seat.Leads || parent != nil || item.Lookup.ContentType != httpvalue.ContentType {
-		return
-	}
-	if response, err := httpvalue.Parse(item.Lookup.Value); err == nil && response.Flags&httpvalue.FlagPersonal != 0 {
-		item.Lookup, item.Err = r.LoadUncached(ctx, r.plainKey(ctx, r.key))
-	}
 }

@@ -175,7 +175,7 @@ func (k *Keyspace) read(ctx context.Context, key string) (Current, *entry.Entry,
 		return Current{}, nil, &ReadError{errNewer}
 	case (kind == l1.Unreadable || kind == l1.ForeignType) && c.policy.Type.Sole():
 		return Current{}, nil, &CorruptError{key}
-	case kind != l1.Hit || e.State != entry.Value:
+	case kind != l1.Hit || e.State != entry.Value || !c.suitsKey(key, e.Payload, e.ContentType):
 		return Current{}, nil, nil
 	}
 	found, err := lookupOf(reading).Content(policy.Raw)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
@@ -104,10 +105,10 @@ func (c *Cache) expireRenewed(ctx context.Context, loads []*load) (others []*loa
 
 // takeBookmark must precede the loader call (I21). If it fails, results with tags are not stored.
 func (c *Cache) takeBookmark(ctx context.Context, loads []*load) {
-	if !c.policy.Tags || !slices.ContainsFunc(loads, func(l *load) bool { return l.leased }) {
+	if !c.policy.Tags || !slices.ContainsFunc(loads, (*load).mayFill) {
 		return
 	}
-	bookmark, ok := c.tagUse.recentBookmark()
+	bookmark, ok := c.tagUse.recentBookmark(loads[0].mode == modeAlone)
 	if !ok {
 		var err error
 		if bookmark, err = c.tagL1.Bookmark(ctx); err == nil {
@@ -120,6 +121,13 @@ func (c *Cache) takeBookmark(ctx context.Context, loads []*load) {
 	}
 }
 
+// mayFill reports whether the load has a token, or may still get one.
+func (l *load) mayFill() bool { return l.leased || l.marker != "" }
+
+// tracksInputs reports whether the result for a key depends on what its load reads. A caller's entry
+// always does, because it depends on its plain key.
+func (c *Cache) tracksInputs(key string) bool { return c.policy.Tags || caller.IsEntryKey(key) }
+
 var errOtherGroup = errors.New("its loader read a namespace of another client")
 
 // recordInput makes the result of the read a dependency of the loader call that made it (I23).
@@ -128,7 +136,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	if call != nil && r.basis.replacedLoader { // also without tags (I40)
 		call.readReplaced.Store(true)
 	}
-	if call == nil || call.inputs == nil || item.Err == errDeferred || r.policy.Type == policy.SetStore || r.checkRead(call, r.key) != nil {
+	if call == nil || call.inputs == nil || item.Err == errDeferred || r.policy.Type == policy.SetStore || r.refused {
 		return
 	}
 	if !call.cache.tiers.Registry.Has(r.tiers.Self) {
@@ -160,6 +168,9 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 		if len(tags) > 0 && l.notices.untracked.Due() {
 			l.log.Warn("loader returned tags, which are ignored because the namespace does not set tags: true")
 		}
+		tags = nil
+	}
+	if !l.tracksInputs(l.key) {
 		return
 	}
 	deps = deps.With(l.tiers.Self.Name, tags)
@@ -214,7 +225,7 @@ func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 
 // retainInputs protects the grace period of results (I26). They are stored even if it fails.
 func (c *Cache) retainInputs(ctx context.Context, loads []*load) {
-	if !c.policy.Tags || c.rules.MaxGrace() <= 0 {
+	if len(loads) == 0 || !c.tracksInputs(loads[0].key) || c.rules.MaxGrace() <= 0 {
 		return
 	}
 	fills := make([]*l1.Fill, len(loads))

@@ -169,7 +169,7 @@ func (s Seen) entry() Entry {
 	if s.Policy.Type != policy.SetStore && (held.State == entry.Value || e.Stale > 0) {
 		e.Codec = codecOf(held.Codec)
 	}
-	if e.State == Value && held.Codec == httpvalue.Codec && isPassMarker(held.Payload) {
+	if e.State == Value && httpvalue.IsCodec(held.Codec) && isPassMarker(held.Payload) {
 		e.State, e.Size, e.Codec = passMarker, 0, ""
 	}
 	return e
@@ -182,7 +182,7 @@ func (s Seen) responseHead() string {
 		if s.Copy.Marks != nil && s.Copy.Marks.ContentType == httpvalue.ContentType {
 			value = s.Copy.Value
 		}
-	case s.Unread == nil && (s.L1.Kind == l1.Hit || s.L1.Kind == l1.Expired) && s.L1.Entry.Codec == httpvalue.Codec:
+	case s.Unread == nil && (s.L1.Kind == l1.Hit || s.L1.Kind == l1.Expired) && httpvalue.IsCodec(s.L1.Entry.Codec):
 		value = s.L1.Entry.Payload
 	}
 	r, err := httpvalue.Parse(value)
@@ -235,7 +235,7 @@ func stateOf(h l1.Holding) State {
 }
 
 func codecOf(id byte) policy.Codec {
-	if id == httpvalue.Codec {
+	if httpvalue.IsCodec(id) {
 		return "http-response"
 	}
 	for _, name := range []policy.Codec{policy.JSON, policy.String, policy.Msgpack} {

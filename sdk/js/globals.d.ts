@@ -211,7 +211,17 @@ declare const Request: new (input: RequestInfo | URL, init?: RequestInit) => Req
 interface Request extends Body, Readonly<Required<Omit<RequestInit, "headers" | "body" | "priority">>> {
   readonly url: string
   readonly signal: AbortSignal
+  /** Empty in a fetch handler's request, and undefined in any other. */
+  readonly cf?: Record<string, unknown>
   clone(): Request
+}
+
+/** The Cache API of Cloudflare Workers. It keeps nothing, so match always misses. */
+declare const caches: { readonly default: Cache; open(name: string): Promise<Cache> }
+interface Cache {
+  match(request: RequestInfo | URL): Promise<Response | undefined>
+  put(request: RequestInfo | URL, response: Response): Promise<void>
+  delete(request: RequestInfo | URL): Promise<boolean>
 }
 
 declare const Response: {

@@ -48,8 +48,8 @@ sections:
       purge-forbidden:
         status: [403]
         meaning: >-
-          A `PURGE` request comes from an address that is not in the route's `purge`, or has forwarding headers from
-          a proxy that is not in `trusted-proxies`.
+          A `PURGE` request comes from an address that is not in the route's `purge`, has forwarding headers from
+          a proxy that is not in `trusted-proxies`, or lacks the route's `purge-secret`.
       namespace-not-found:
         status: [404]
         meaning: The namespace does not exist, or the token cannot see it.

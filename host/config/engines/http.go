@@ -28,13 +28,18 @@ var defaultHTTP = HTTP{DefaultTTL: policy.Off, PassTTL: 10 * time.Second, Keep: 
 func (h *HTTP) fields() field.Value {
 	return field.Nested(field.Section{
 		{Name: "origin", Required: true, Doc: "the server to cache, as scheme://host[:port]", Example: "http://127.0.0.1:3000",
-			Value: field.Unless(&h.Origin, field.Checked(&h.Origin, field.AnyText, checkOrigin))},
+			Value: Origin(&h.Origin)},
 		{Name: "h2c", Doc: "use HTTP/2 without TLS, as a gRPC server needs", Example: "true", Value: field.Unless(&h.H2C, field.Switch(&h.H2C))},
 		{Name: "headers", Doc: "headers to add to every request, in place of the client's; a value may contain {{secret:name}}", Value: h.headersValue()},
-		{Name: "default-ttl", Doc: "lifetime of responses that state none; list unusual headers that identify a user in the route's credential-headers (default: the namespace's own ttl, or else off)", Value: field.LifeOrOff(&h.DefaultTTL)},
+		{Name: "default-ttl", Doc: "lifetime of responses that state none; a request header that is not known to be harmless then selects a variant (default: the namespace's own ttl, or else off)", Value: field.LifeOrOff(&h.DefaultTTL)},
 		{Name: "pass-ttl", Doc: "how long requests go straight to the origin after a response that cannot be shared", Value: field.Time(&h.PassTTL)},
 		{Name: "keep", Doc: "how long an expired response stays in Redis for a conditional request", Value: field.TimeOrOff(&h.Keep)},
 	})
+}
+
+// Origin is the address of one server.
+func Origin(dst *string) field.Value {
+	return field.Unless(dst, field.Checked(dst, field.AnyText, checkOrigin))
 }
 
 func checkOrigin(text string) (string, error) {

@@ -63,9 +63,10 @@ func (n *Namespace) Entry(ctx context.Context, key string) (found Entry, err err
 		return found, nil
 	}
 	found.HasValue, found.Value, found.ContentType = e.State == entry.Value, e.Payload, e.ContentType
-	if found.HasValue && e.Codec == httpvalue.Codec {
+	if found.HasValue && httpvalue.IsCodec(e.Codec) {
 		r, err := httpvalue.Parse(e.Payload)
-		if err != nil || r.Kind != httpvalue.Complete {
+		isForHost := r.Kind == httpvalue.Complete && r.Flags&httpvalue.FlagOfHandler != 0
+		if err != nil || !r.IsForEverybody() && !isForHost { // it is a marker, or an earlier http loader has left it
 			return Entry{LoadedAt: found.LoadedAt}, nil
 		}
 		found.Value, found.ContentType, found.Status = r.Body, r.Get("Content-Type"), r.Status

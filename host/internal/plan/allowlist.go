@@ -17,7 +17,7 @@ var namespaceFields = allow(`
 	loads.soft-timeout loads.max-backoff loads.circuit-breaker.failures loads.circuit-breaker.cooldown
 	left right on.pointer on.js.inline
 	loader.deployable loader.settings.* loader.allow.namespaces
-	loader.js.inline loader.js.state loader.js.isolation
+	loader.origin loader.js.inline loader.js.state loader.js.isolation
 	loader.wasm.abi loader.wasm.entry loader.wasm.isolation loader.wasm.max-fuel
 	loader.secrets.*.expose loader.secrets.*.origins loader.secrets.*.params
 	loader.limits.timeout loader.limits.max-memory loader.limits.max-instances loader.limits.max-output-bytes
@@ -32,7 +32,7 @@ var namespaceFields = allow(`
 var routeFields = allow(`
 	ttl.override ttl.status.* tags invalidates query.ignore query.only query.sort cookies.bypass cookies.key cookies.ignore vary purge
 	path namespace key loader-headers cors.origins cors.credentials credentials credential-headers credential-parameters pass-host client-reload
-	share-public implied-vary bypass-headers drop-set-cookie`, map[string]*grant{"host": hosts})
+	share-public implied-vary harmless-headers bypass-headers drop-set-cookie purge-secret`, map[string]*grant{"host": hosts})
 
 // alternatives tell a tenant what to use in place of a forbidden field, by the field's name.
 var alternatives = map[string]string{
@@ -145,7 +145,7 @@ func (s Screen) limitRoute(n *document.Node) *document.Node {
 		} else {
 			s.Reader.Warn(at, "the plan %s purge, so PURGE requests go to the origin", NotGranted)
 		}
-		n = n.Without("purge")
+		n = n.Without("purge", "purge-secret")
 	}
 	ttl, limit := n.Get("ttl"), s.ownMaximums().Get("max-ttl")
 	if ttl == nil || limit == nil {

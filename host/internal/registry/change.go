@@ -152,12 +152,12 @@ func (c *change) commitDeployment(ctx context.Context) error {
 	return c.commit(ctx)
 }
 
-// enableBatches replaces the active version if its loader has turned out to take batches.
-func (e *entry) enableBatches(ctx context.Context) {
-	if base := e.active(); base.Space != nil && !base.batches && base.source.TakesBatches() {
+// fitLoader replaces the active version if its loader has turned out to be of another kind.
+func (e *entry) fitLoader(ctx context.Context) {
+	if base := e.active(); base.Space != nil && !base.fitsLoader() {
 		c := &change{registry: e.registry, updates: []*update{{entry: e, base: base, definition: base.definition, source: base.source}}}
 		if errors.Is(c.commitDeployment(ctx), errConflict) {
-			e.enableBatches(ctx)
+			e.fitLoader(ctx)
 		}
 	}
 }

@@ -3,14 +3,17 @@ package registry
 // A tenant's loader is opened at its first load, so that writes, invalidations and hits in Redis
 // do not start it. One that replaces a running loader is opened at once.
 //
-// Whether a loader takes batches is known only when it is open. A cache learns that when it is
-// built, so such a loader gets one more version.
+// Whether a loader takes batches or is a fetch handler is known only when it is open. A cache learns
+// that when it is built, so such a loader gets one more version.
 
 import (
 	"context"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -37,30 +40,102 @@ func (e *entry) loaderTried(ctx context.Context) {
 	if f := e.follower.Load(); f != nil {
 		f.Report()
 	}
-	e.enableBatches(ctx)
+	e.fitLoader(ctx)
 }
 
-// batchOpener is the Reader of a version whose loader was not yet open. It opens the loader before
-// a batch is read, because each key would otherwise cause a load of its own.
-type batchOpener struct {
-	cacheReader
+// fitsLoader reports whether the version was built for what is known of its loader.
+func (v *Version) fitsLoader() bool {
+	return (v.batches || !v.source.TakesBatches()) && v.handles == v.source.IsHandler()
+}
+
+// afterOpening opens the loader, and returns the namespace of the version that fits it. That closes only
+// after v, which the caller holds.
+func (v *Version) afterOpening(ctx context.Context) *directory.Namespace {
+	if v.source.Await(ctx) == nil && !v.fitsLoader() { // otherwise the loads report the error
+		v.entry.fitLoader(ctx)
+		if active := v.entry.active(); active.source == v.source && active.fitsLoader() {
+			return &active.api
+		}
+	}
+	return &v.api
+}
+
+// resolve implements directory.Namespace.Resolve.
+func (v *Version) resolve(ctx context.Context, key string, mustKnow bool) *directory.Namespace {
+	return v.resolveRead(ctx, key, mustKnow, true)
+}
+
+// resolveRead returns the namespace in which to read a key. A handler has other keys and entries than a load
+// function, but both serve an ordinary entry under a key in normal form.
+func (v *Version) resolveRead(ctx context.Context, key string, mustKnow, mayLoad bool) *directory.Namespace {
+	if v.resolved.Load() {
+		return &v.api
+	}
+	if !v.source.Deferred() {
+		v.resolved.Store(v.fitsLoader())
+	} else if !mustKnow && httploader.IsNormalKey(key) {
+		if held, forEverybody := cache.Holds(ctx, v.Space, key); held && (forEverybody || v.handles) || !held && !mayLoad {
+			return &v.api
+		}
+	}
+	return v.afterOpening(ctx)
+}
+
+// offerOpening lets reads open a loader that was deferred when the version was built.
+func (v *Version) offerOpening() {
+	opener := loaderOpener{Reader: v.api.Reader, version: v}
+	opener.local, _ = v.api.Reader.(localReader)
+	v.api.Reader = opener
+	if v.handles || v.config.Code().Engine == config.JS {
+		v.api.Resolve = v.resolve
+	} else {
+		v.resolved.Store(true)
+	}
+}
+
+// loaderOpener is the Reader of such a version. It also opens the loader before a batch is read, because
+// each key would otherwise cause a load of its own.
+type loaderOpener struct {
+	directory.Reader
+	local   localReader // may be nil
 	version *Version
 }
 
-// cacheReader is the Reader of a cache, with the shortcut for hits that the listeners look for.
-type cacheReader interface {
-	directory.Reader
+// localReader is the shortcut for hits that the listeners look for.
+type localReader interface {
 	AtHand(ctx context.Context, key string) (cache.Lookup, bool)
 }
 
-func (r batchOpener) GetAll(ctx context.Context, keys []string) []cache.Item {
-	source := r.version.source
-	if source.Await(ctx) != nil || !source.TakesBatches() { // the loads report the error
-		return r.cacheReader.GetAll(ctx, keys)
+// readerOf returns the Reader of a namespace that the version has resolved to.
+func (r loaderOpener) readerOf(ns *directory.Namespace) directory.Reader {
+	if ns == &r.version.api {
+		return r.Reader
 	}
-	r.version.entry.enableBatches(ctx)
-	if v := r.version.entry.active(); v.source == source && v.batches {
-		return v.api.Reader.GetAll(ctx, keys) // it closes only after r.version, which the caller holds
+	return ns.Reader
+}
+
+func (r loaderOpener) AtHand(ctx context.Context, key string) (cache.Lookup, bool) {
+	if r.local == nil {
+		return cache.Lookup{}, false
 	}
-	return r.cacheReader.GetAll(ctx, keys)
+	return r.local.AtHand(ctx, key)
+}
+
+func (r loaderOpener) Get(ctx context.Context, key string) (cache.Lookup, error) {
+	return r.Read(ctx, key, cache.Want{})
+}
+
+func (r loaderOpener) Peek(ctx context.Context, key string) (cache.Lookup, error) {
+	return r.Read(ctx, key, cache.Want{Held: true})
+}
+
+func (r loaderOpener) Read(ctx context.Context, key string, w cache.Want) (cache.Lookup, error) {
+	if caller.IsEntryKey(key) { // its route has resolved the namespace
+		return r.Reader.Read(ctx, key, w)
+	}
+	return r.readerOf(r.version.resolveRead(ctx, key, false, !w.Held)).Read(ctx, key, w)
+}
+
+func (r loaderOpener) GetAll(ctx context.Context, keys []string) []cache.Item {
+	return r.readerOf(r.version.afterOpening(ctx)).GetAll(ctx, keys)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -43,7 +44,12 @@ func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []
 		return deploy.ErrNotDeployable
 	}
 	if v.definition.effective().Code().Engine != "" {
-		trial.From(ctx).Live = v.source.Loader()
+		trial.From(ctx).Live = loader.Func(func(ctx context.Context, req loader.Request) (loader.Result, error) {
+			if v.source.Await(ctx) == nil && v.source.IsHandler() {
+				return httploader.LoadKey(ctx, v.source.Loader(), req)
+			}
+			return v.source.Loader().Load(ctx, req)
+		})
 	}
 	check := t.entry.registry.opts.Loaders.Check
 	if release.RollbackTo != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
@@ -19,6 +20,7 @@ import (
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/memshare"
@@ -42,6 +44,8 @@ type Version struct {
 	config     config.Namespace // definition.effective()
 	source     *loading.Source  // nil without code; shared with a predecessor that runs the same
 	batches    bool             // Space knows that source takes batches
+	handles    bool             // Space is behind the HTTP cache, because source is a fetch handler
+	resolved   atomic.Bool      // see resolveRead
 	inputs     inputs
 	storage    *quota.Quota // nil without storage.max-bytes
 	routeRules rules        // see rulesOf
@@ -109,7 +113,9 @@ func (v *Version) Verify(ctx context.Context, o verify.Options) (verify.Report, 
 	}
 	defer v.entry.verifying.Store(false)
 	source := v.Space.(verify.Cache)
-	if proxy := httpcache.Of(&v.api); proxy != nil { // which hides markers and variants
+	if proxy := httpcache.Of(&v.api); v.handles {
+		source = httpcache.Verified{Proxy: proxy}
+	} else if proxy != nil { // which hides markers and variants
 		source = proxy
 	}
 	report, err := verify.Run(ctx, source, v.entry.l1, o)
@@ -125,6 +131,9 @@ func (v *Version) KeyedSpace() cache.Space {
 	if proxy := httpcache.Of(&v.api); proxy != nil {
 		return proxy.URLs()
 	}
+	if script, ok := v.api.Invalidator.(httpcache.AnySpelling); ok {
+		return script
+	}
 	return v.Space
 }
 
@@ -135,8 +144,13 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	e, r := v.entry, v.entry.registry
 	deferred := v.source.Deferred() // in this order, because the loader may be opening
 	v.batches = v.source.TakesBatches()
+	origin, source := v.source.HTTP(), v.source.Loader()
+	if v.handles = v.source.IsHandler(); v.handles {
+		origin = v.handlerOrigin()
+		source = origin
+	}
 	o := cache.Options{Name: e.name, Policy: v.config.Policy, Node: e.node, Feed: r.opts.Feed, Group: &r.group, Lazy: lazy,
-		Loader: r.opts.Tracer.Loader(e.name, e.origins.Loader(v.source.Loader())), LagLimits: r.lagLimits(v.config),
+		Loader: r.opts.Tracer.Loader(e.name, e.origins.Loader(source)), LagLimits: r.lagLimits(v.config),
 		Logger: r.opts.Log, Observer: e.observer(), Failed: e.loadFailed, LoadFailed: v.source.LogFailure, Caused: r.opts.Tracer.Caused}
 	o.LocalShare = memshare.Share{Budget: r.opts.LocalBudget, Tenant: v.config.TenantName()}
 	o.AdoptsValues = true // an engine's instance is free for the next call when it returns, so it cannot keep its result
@@ -151,9 +165,10 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	if v.storage != nil {
 		o.Reserve, o.MaxLeaseBytes = v.storage.Reserve, v.storage.MaxLeaseBytes()
 	}
-	origin := v.source.HTTP()
 	if origin != nil {
 		httpcache.Configure(&o, origin)
+	}
+	if origin != nil && !v.handles {
 		v.routeRules = rulesOf(origin.Config().Routes)
 	}
 	space, offer, err := r.newSpace(ctx, e.l1, v.storage, o)
@@ -163,26 +178,39 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	if !e.kind.Sole() {
 		e.leases = cache.NewRemote(space, e.l1, e.leases)
 	}
-	if reader, ok := offer.Reader.(cacheReader); ok && deferred {
-		offer.Reader = batchOpener{reader, v}
-	}
 	v.Space = space
 	v.api.Offer, v.api.Leases, v.api.Figures = offer, e.leases, e.figures
 	v.api.Keyspace, v.api.RedisCompat = cache.NewKeyspace(space, e.l1), v.config.RedisCompat
 	v.api.Maintenance = &maintenance.Namespace{Space: space, L1: e.l1, Redis: r.opts.Redis, Tenant: v.config.TenantName(),
-		RateLimit: v.config.RateLimit.PerSecond, HideValues: origin != nil}
+		RateLimit: v.config.RateLimit.PerSecond, HideValues: origin != nil && !v.handles}
 	if v.Verifiable() {
 		v.api.Maintenance.Verify = v.Verify
 	}
 	if origin != nil {
-		httpcache.Attach(&v.api, space.(*cache.Cache), origin, o, &e.passes)
-		v.api.Maintenance.Space = v.KeyedSpace()
+		httpcache.Attach(&v.api, cache.Of(space), origin, o, &e.passes)
+	} else if v.config.MayHaveHandler() {
+		script := httpcache.AnySpelling{Cache: cache.Of(space)}
+		v.api.Invalidator, v.api.Prefixes = script, script
+	}
+	v.api.Maintenance.Space = v.KeyedSpace()
+	if deferred {
+		v.offerOpening()
 	}
 	if v.storage != nil {
 		v.storage.CleanUp = v.api.Keyspace.CleanUp
 		v.storage.HasTags = v.config.Policy.Tags
 	}
 	return nil
+}
+
+// handlerOrigin returns the loader that makes the version's fetch handler an origin of the HTTP cache.
+func (v *Version) handlerOrigin() *httploader.Loader {
+	p := v.config.Policy.WithDefaults()
+	c := httploader.Config{StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, MaxValueBytes: p.Limits.MaxValueBytes}
+	if host := v.config.Loader.RouteHost; host != "" {
+		c.KeyOrigin = v.entry.registry.View().Config.Listen.Proxy.LikelyScheme() + "://" + host
+	}
+	return httploader.NewHandler(v.source.Loader(), c)
 }
 
 // lagLimits returns the max-lag of each database that a namespace depends on.

@@ -100,6 +100,8 @@ func sourceOf(cfg *config.Config, d config.Database) (s cdc.Source, positions []
 
 func keyFormOf(ns config.Namespace) cdc.KeyForm {
 	switch {
+	case ns.MayHaveHandler():
+		return cdc.KeysOrPaths
 	case ns.Loader == nil || ns.Loader.HTTP == nil:
 		return cdc.AnyKeys
 	case ns.Loader.HTTP.PassHost:

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/loaders/internal/contentcoding"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -49,9 +49,8 @@ func Parse(message []byte) (Response, error) {
 	return r, nil
 }
 
-// Result returns options with the response as its value. Unless options has a TTL, a temporary
-// failure and a response that forbids shared caching are not stored. maxOutput is
-// loader.limits.max-output-bytes, or 0 for no limit. The error is a *loader.Error.
+// Result returns options with the response as its value. maxOutput is loader.limits.max-output-bytes, or 0
+// for no limit. The error is a *loader.Error.
 func (r Response) Result(options loader.Result, maxOutput int64) (loader.Result, error) {
 	if maxOutput == 0 {
 		maxOutput = math.MaxInt64
@@ -59,6 +58,10 @@ func (r Response) Result(options loader.Result, maxOutput int64) (loader.Result,
 	meta := httpvalue.Meta{Status: r.Status, Received: time.Now(), Flags: r.Flags}
 	if seconds, err := strconv.ParseUint(r.Header.Get("Age"), 10, 31); err == nil {
 		meta.InitialAge = time.Duration(seconds) * time.Second
+	}
+	if r.isMislabeled(maxOutput) {
+		r.Header = r.Header.Clone()
+		r.Header.Del("Content-Encoding")
 	}
 	value, err := httpvalue.Encode(meta, r.Header, r.Body, maxOutput)
 	switch {
@@ -68,20 +71,17 @@ func (r Response) Result(options loader.Result, maxOutput int64) (loader.Result,
 		return loader.Result{}, loader.Failf("%v", err)
 	}
 	options.Status, options.Value, options.ContentType = loader.Value, value, httpvalue.ContentType
-	options.NoStore = options.NoStore || options.TTL == 0 && (r.isTemporary() || r.forbidsSharing())
 	return options, nil
+}
+
+// isMislabeled reports whether Content-Encoding names a coding that the body does not have. Code for Cloudflare
+// Workers asks for compression in that way. cocache compresses for each client that accepts it.
+func (r Response) isMislabeled(maxOutput int64) bool {
+	codings := contentcoding.Of(r.Header)
+	return len(codings) > 0 && !contentcoding.Has(r.Body, codings[len(codings)-1], maxOutput)
 }
 
 // TooLarge is the error for a response above maxOutput.
 func TooLarge(maxOutput int64) error {
 	return loader.Limitf(loader.LimitOutput, units.SizeText(maxOutput), "the response exceeds the size limit, or its headers exceed %s", units.SizeText(httpvalue.MaxFieldBytes))
-}
-
-func (r Response) isTemporary() bool {
-	return r.Status >= http.StatusInternalServerError || r.Status == http.StatusRequestTimeout || r.Status == http.StatusTooManyRequests
-}
-
-func (r Response) forbidsSharing() bool {
-	control := r.Header["Cache-Control"]
-	return httpfield.HasDirective("no-store", control...) || httpfield.HasDirective("private", control...)
 }

@@ -65,6 +65,8 @@ type Call struct {
 	Requests []loader.Request
 	// Headers are those that a route passes on, by lowercase name.
 	Headers map[string]string
+	// URL is that of a fetch handler's request, whose response the caller then has to judge. It may be empty.
+	URL string
 }
 
 // Exports is what a script offers.

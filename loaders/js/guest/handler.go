@@ -1,32 +1,19 @@
 package guest
 
-// This file runs a script that exports default { fetch }, as on Cloudflare Workers, Deno and Bun.
-// Its request is made only of what selects the entry: the key, and the route's loader-headers.
+// This file runs a script that exports default { fetch }, as on Cloudflare Workers, Deno and Bun. It only
+// turns a request into a response. Package internal/httploader makes the one and judges the other.
 
 import (
 	"maps"
-	"net/url"
-	"regexp"
 	"slices"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/httpvalue"
-	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/loaders/js/encode"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
-
-// handlerOrigin stands for the client's host, which is not part of the key. The name cannot exist.
-const handlerOrigin = "https://loader.invalid"
-
-// changedByParsing matches a request target that a URL parser would turn into another path, which
-// the route might not serve: one with a dot segment, a backslash, a fragment or a control character.
-var changedByParsing = regexp.MustCompile(`(?i)^[^?]*(/(\.|%2e){1,2}(/|\?|$)|\\)|[#\x00-\x1f]| $`)
 
 func handlerEntry(app *goja.Object) entry {
 	return entry{this: app, load: method(app, "fetch"), handler: true}
@@ -38,28 +25,21 @@ func isRouter(o *goja.Object) bool {
 	return method(o, "fetch") != nil && method(o, "cocache: no such method") != nil
 }
 
-// requestURL takes a key with a leading slash as a path and query, and any other as the text of a path.
-func requestURL(key string) (string, error) {
-	target := key
-	if !strings.HasPrefix(key, "/") {
-		target = (&url.URL{Path: "/" + key}).EscapedPath()
-	}
-	if !utf8.ValidString(target) || changedByParsing.MatchString(target) {
-		return "", &loader.Error{Kind: loader.BadKey,
-			Message: "the key of a fetch handler must be a UTF-8 path without dot segments, backslashes, # and control characters"}
-	}
-	return handlerOrigin + target, nil
-}
-
 // handle is load for a fetch handler.
-func (r *run) handle(e entry, key string) (loader.Outcome, error) {
-	target, err := requestURL(key)
-	if err != nil {
-		return loader.Outcome{}, err
+func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
+	target := r.call.URL
+	if target == "" {
+		if target, err = httploader.StandInURL(key); err != nil {
+			return loader.Outcome{}, err
+		}
 	}
 	var args []goja.Value
 	err = r.guarded(func() error {
-		args = []goja.Value{r.realm.NewRequest(target, r.requestHeaders()), r.newEnv(), r.newHandlerContext()}
+		request := r.realm.IncomingRequest(target, r.requestHeaders())
+		if request == nil {
+			return &loader.Error{Kind: loader.BadKey, Message: "the request's host is not valid in a URL"}
+		}
+		args = []goja.Value{request, r.newEnv(), r.newHandlerContext()}
 		return nil
 	})
 	if err != nil {
@@ -134,20 +114,4 @@ func (r *run) defineMember(o *goja.Object, name string, v any) {
 	if err := o.DefineDataProperty(name, r.rt.ToValue(v), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE); err != nil {
 		r.throw(err)
 	}
-}
-
-// applyProxyRules completes the options from the response's headers. A TTL of the script's own overrides them.
-func applyProxyRules(response *httpresult.Response, options loader.Result) loader.Result {
-	httploader.RelativizeLocation(response.Header, handlerOrigin)
-	caching := httploader.CachingOf(response.Status, response.Header)
-	options.Tags = slices.Compact(slices.Sorted(slices.Values(slices.Concat(options.Tags, caching.Tags))))
-	switch {
-	case options.TTL != 0:
-	case caching.Allowed:
-		options.TTL = caching.TTL
-	default:
-		options.NoStore = true
-		response.Flags = httpvalue.FlagPersonal
-	}
-	return options
 }

@@ -3,6 +3,8 @@ package guest
 import (
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -23,10 +25,19 @@ func (r *run) respond(response goja.Value, options loader.Result, ofHandler bool
 	if returned == nil {
 		return loader.Outcome{Err: loader.Failf("the body of the returned Response cannot be read")}
 	}
-	if ofHandler {
-		options = applyProxyRules(&returned.Response, options)
+	answer := &returned.Response
+	if returned.Held != nil && answer.Header["Content-Encoding"] != nil { // only the body shows whether it has that coding
+		if answer.Body, err = returned.Held.Load(); err != nil {
+			return loader.Outcome{Err: err}
+		}
+		returned.Held = nil
 	}
-	result, err := returned.Response.Result(options, r.script.MaxOutput)
+	if r.call.URL != "" && ofHandler {
+		answer.Header, answer.Flags = httpvalue.KeepUnstored(answer.Header), httpvalue.FlagOfHandler
+	} else {
+		answer.Flags = httploader.JudgeLoaded(answer.Status, answer.Header, &options)
+	}
+	result, err := answer.Result(options, r.script.MaxOutput)
 	if err == nil && returned.Held != nil {
 		returned.Held.Refer(&result)
 	}

@@ -66,6 +66,7 @@ func parts() []part {
 		{name: "body", natives: bodyNatives},
 		{name: "request", globals: []string{"Request"}, natives: requestNatives},
 		{name: "response", globals: []string{"Response"}, natives: responseNatives},
+		{name: "caches", globals: []string{"caches"}},
 		{name: "formdata", globals: []string{"FormData"}, natives: formDataNatives},
 
 		// URLs and cryptography.

@@ -9,6 +9,7 @@ import (
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/weburl"
 )
 
 // Host connects a Realm to the call that is running.
@@ -156,4 +157,13 @@ func (r *Realm) promise(f func() goja.Value) goja.Value {
 // NewRequest returns a GET request. It does not depend on the script's global variables.
 func (r *Realm) NewRequest(url string, headers goja.Value) goja.Value {
 	return r.construct(r.require("request").Get("Request"), r.rt.ToValue(url), r.newObject(members{"headers": headers}))
+}
+
+// IncomingRequest is NewRequest with what Cloudflare Workers gives a handler. It returns nil if the URL is invalid.
+func (r *Realm) IncomingRequest(url string, headers goja.Value) goja.Value {
+	parsed, err := weburl.Parse(url, nil)
+	if err != nil {
+		return nil
+	}
+	return r.call(r.require("request").Get("incoming"), r.rt.ToValue(parsed.Href(false)), r.rt.ToValue(parsed.Host()), headers)
 }

@@ -94,7 +94,7 @@ func UsesAbsentTTL(res loader.Result, b entry.Body) bool {
 
 // isErrorResponse reports whether b is an HTTP response such as 404, which is cached like an absent key.
 func isErrorResponse(b entry.Body) bool {
-	if b.Codec != httpvalue.Codec {
+	if !httpvalue.IsCodec(b.Codec) {
 		return false
 	}
 	response, err := httpvalue.Parse(b.Payload)
@@ -111,6 +111,9 @@ func (r *Rules) fillOf(payload, contentType string, ttl time.Duration) l1.Fill {
 	f.Body.Validity = r.validity()
 	if contentType == httpvalue.ContentType {
 		f.Body.Codec, f.Body.ContentType = httpvalue.Codec, contentType
+		if httpvalue.MetaOf(payload, contentType).Flags&httpvalue.FlagOfHandler != 0 {
+			f.Body.Codec = httpvalue.HandlerCodec
+		}
 	} else if r.Policy.Codec == policy.Raw {
 		f.Body.ContentType = contentType
 	}
@@ -143,5 +146,5 @@ func (r *Rules) Classify(reading *l1.Reading) l1.Kind {
 
 // Reads reports whether the namespace can read an entry with the given codec number.
 func (r *Rules) Reads(id byte) bool {
-	return id == codec.ID(r.Policy.Codec) || id == httpvalue.Codec && !r.Policy.Type.Sole()
+	return id == codec.ID(r.Policy.Codec) || httpvalue.IsCodec(id) && !r.Policy.Type.Sole()
 }

@@ -49,7 +49,7 @@ type routeBench struct {
 	table  harness.Table
 }
 
-// TestRoutes compares hits and misses through a route, and hits of the key API, with release 0.4.0.
+// TestRoutes compares hits and misses through a route, and hits of the key API, with release 0.5.0.
 func TestRoutes(t *testing.T) {
 	prereq.OptIn(t, *routeResults != "", "-route-results FILE")
 	if *binary == "" {
@@ -64,26 +64,34 @@ func TestRoutes(t *testing.T) {
 	defer origin.Close()
 	b := &routeBench{T: t, origin: origin.URL}
 
-	current, old := b.start(*binary, plainRoute), b.start(released.Version("0.4.0").Binary(t), plainRoute)
+	current, old := b.start(*binary, plainRoute), b.start(released.Version("0.5.0").Binary(t), plainRoute)
 	for _, w := range []struct{ name, path, script string }{
 		{"Hits", "/max-age=600/item", ""},
 		{"Hits with a browser's headers and `default-ttl`", "/no-transform/item", browserHeaders},
 		{"Misses that are stored", "/max-age=600/%d-", harness.DistinctKeys},
 		{"Misses with `no-store`", "/no-store/%d-", harness.DistinctKeys},
 	} {
-		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.95, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
+		b.table.Compare(t, w.name+", relative to release 0.5.0", 0.97, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
+	}
+	b.table.Compare(t, "Passes of a marker, relative to release 0.5.0", 0.9, throughRoute(current, "/no-store/item", ""), throughRoute(old, "/no-store/item", ""))
+	handler, oldHandler := b.startHandler(*binary), b.startHandler(released.Version("0.5.0").Binary(t))
+	for _, w := range []struct{ name, path, script string }{
+		{"Hits of a fetch handler", "/max-age=600/item", ""},
+		{"Misses of a fetch handler", "/max-age=600/%d-", harness.DistinctKeys},
+	} {
+		b.table.Compare(t, w.name+", relative to release 0.5.0", 0.97, throughRoute(handler, w.path, w.script), throughRoute(oldHandler, w.path, w.script))
 	}
 	for _, w := range []struct{ name, script string }{
 		{"Hits of the key API in memory", ""},
 		{"Hits of the key API in Redis", `wrk.headers["Cache-Control"] = "max-age=0"`},
 	} {
-		b.table.Compare(t, w.name+", relative to release 0.4.0", 0.95, byKey(current, w.script), byKey(old, w.script))
+		b.table.Compare(t, w.name+", relative to release 0.5.0", 0.97, byKey(current, w.script), byKey(old, w.script))
 	}
 	const visitor = browserHeaders + `wrk.headers["Cookie"] = "_ga=GA1.1.123456789.1700000000; currency=EUR"` + "\n"
 	withRules := func(binary string) harness.Side {
 		return throughRoute(b.start(binary, routeWithRules), "/no-cache/item?page=2&utm_source=news&cat=a", visitor)
 	}
-	b.table.Compare(t, "Hits that use every rule, relative to release 0.4.0", 0.95, withRules(*binary), withRules(released.Version("0.4.0").Binary(t)))
+	b.table.Compare(t, "Hits that use every rule, relative to release 0.5.0", 0.97, withRules(*binary), withRules(released.Version("0.5.0").Binary(t)))
 	b.table.Compare(t, "Hits that use every rule, relative to those on a route without rules", 0.9, withRules(*binary),
 		throughRoute(b.start(*binary, sharingRoute), "/s-maxage=600/item?page=2&utm_source=news&cat=a", visitor))
 	b.table.Compare(t, "Requests with 4,000 headers and 14,000 options in `Connection`, relative to those without the options", 0.5,
@@ -100,6 +108,12 @@ func TestRoutes(t *testing.T) {
 func (b *routeBench) start(binary, route string) *harness.Server {
 	return harness.StartAllListeners(b.T, binary, redistest.Start(b.T).Addr,
 		fmt.Sprintf("routes: [%s]\nnamespaces: { site: { loader: { http: { origin: %q, default-ttl: 10m } } } }\n", route, b.origin))
+}
+
+func (b *routeBench) startHandler(binary string) *harness.Server {
+	script := fmt.Sprintf("export default { fetch: (request) => fetch(%q + new URL(request.url).pathname) }", b.origin)
+	return harness.StartAllListeners(b.T, binary, redistest.Start(b.T).Addr, fmt.Sprintf("routes: [%s]\nnamespaces: { site: { loader: "+
+		"{ js: { inline: %q, state: pooled }, allow: { http: %q, networks: 127.0.0.0/8 } } } }\n", plainRoute, script, b.origin))
 }
 
 func throughRoute(s *harness.Server, path, script string) harness.Side {

@@ -41,6 +41,7 @@ func TestFleet(t *testing.T) {
 		"rolling restarts": func(t *testing.T) { testRollingRestarts(t, binary) },
 		"responses":        func(t *testing.T) { testResponses(t, binary) },
 		"queued":           func(t *testing.T) { testQueuedInvalidation(t, binary) },
+		"tenant's handler": func(t *testing.T) { testTenantsHandler(t, binary) },
 		"killed writer":    func(t *testing.T) { testKilledPrefixWriter(t, binary) },
 	} {
 		t.Run(name, func(t *testing.T) {

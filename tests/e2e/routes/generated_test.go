@@ -24,7 +24,7 @@ func oneOf[T any](d dice, choices ...T) T { return choices[d.IntN(len(choices))]
 func (d dice) oneIn(n int) bool { return d.IntN(n) == 0 }
 
 // resource is how the origin answers for one path. Whatever selects its response is in Vary or in the route's
-// rules, or is a credential, except for the usual negotiation where it states no lifetime. One layer checks
+// rules, or is a credential, unless it states no lifetime. One layer checks
 // access and another sets Cache-Control, so public means nothing unless the route has share-public.
 type resource struct {
 	status    int
@@ -61,7 +61,7 @@ func (d dice) resource(route rules) resource {
 	switch lifetime := oneOf(d, "max-age=600", "public, max-age=600", "s-maxage=600", "max-age=600, immutable", renewed, renewed,
 		"no-cache", "none", "unstorable", "unstorable", "unstorable"); lifetime {
 	case "none":
-		r.selectors = append(r.selectors, negotiated...)
+		r.selectors = append(append(r.selectors, negotiated...), "X-Unlisted")
 	case "unstorable":
 		r.storable = false
 		r.selectors = append(r.selectors, "X-Unlisted")

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -33,6 +34,7 @@ type comparison struct {
 	origin        *generatedOrigin
 	rules         rules
 	direct, proxy string
+	redis         string // the section of the configuration
 	transport     *http.Transport
 	probes, hits  atomic.Int64
 	etags         sync.Map // by target
@@ -45,6 +47,9 @@ func TestProxyIsTransparent(t *testing.T) {
 			d := dice{rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // it must be repeatable
 			c := newComparison(t, d)
 			for n := 0; n < 150 && !t.Failed(); n++ {
+				if n == 75 {
+					c.compareScripts(d)
+				}
 				resource := d.IntN(len(c.origin.resources))
 				if d.oneIn(8) {
 					c.compare(d.request(oneOf(d, "POST", "PUT", "DELETE", "OPTIONS"), d.target(resource, c.rules), `"none"`))
@@ -73,9 +78,11 @@ func newComparison(t *testing.T, d dice) *comparison {
 	}
 	server := httptest.NewServer(o)
 	t.Cleanup(server.Close)
-	in := start(t, listeners+embedded+fmt.Sprintf("routes: [{ path: '/{id}', namespace: site, credentials: %s, %s }]\n"+
+	redis := "redis: { addresses: '" + redistest.Start(t).Addr + "', command-timeout: 20s }\n"
+	in := start(t, listeners+redis+fmt.Sprintf("routes: [{ path: '/{id}', namespace: site, harmless-headers: X-Probe, credentials: %s, %s }]\n"+
 		"namespaces: { site: { loader: { http: { origin: '%s', default-ttl: %s } } } }\n", oneOf(d, "pass", "key"), rules, server.URL, oneOf(d, "10m", "off")))
-	c := &comparison{T: t, origin: o, rules: rules, direct: server.Listener.Addr().String(), proxy: in.proxy, transport: &http.Transport{DisableCompression: true}}
+	c := &comparison{T: t, origin: o, rules: rules, direct: server.Listener.Addr().String(), proxy: in.proxy, redis: redis,
+		transport: &http.Transport{DisableCompression: true}}
 	t.Cleanup(c.transport.CloseIdleConnections)
 	return c
 }

@@ -24,6 +24,7 @@ func TestWordPressWithRules(t *testing.T) {
 	plugins := filepath.Join(code, "wp-content", "mu-plugins")
 	s.check(os.MkdirAll(plugins, 0o700))
 	servicetest.WriteFile(t, plugins, "purge.php", servicetest.ReadFile(t, testdata(t, "wp-purge.php")))
+	s.env = append(s.env, "PURGE_SECRET=the-secret-of-the-plug-in")
 	s.proxyOrRoutes("wordpress.yaml")
 
 	evaluate := s.chromium(s.url + "/hello-world/?utm_source=mail")

@@ -39,7 +39,7 @@ listen:
   admin: { address: "${ADMIN}" }
   proxy: { address: "${PROXY}" }
 redis: { mode: embedded, command-timeout: 30s }
-routes: [{ path: /, namespace: api, %s }]
+routes: [{ path: /, namespace: api, harmless-headers: [Test-*, Req-Num], %s }]
 namespaces:
   api: { loader: { http: { origin: %q, pass-ttl: 5m }, limits: { timeout: %s } }, loads: { timeout: 5m } }
 `, strings.Join(routeFields, ", "), origin, timeout)

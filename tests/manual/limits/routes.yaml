@@ -56,7 +56,7 @@ limits:
     unit: bytes
     scope: request
     beyond: A request to an HTTPS origin uses HTTP/1.1, except for gRPC and for a body of unknown length from an HTTP/2 client.
-  - name: Cookies that the log and `explain` name as the cause of uncached reads
-    constant: host/internal/proxy/httpcache.maxNamedCookies
+  - name: Cookies or headers that the log and `explain` name as the cause of uncached reads
+    constant: host/internal/proxy/httpcache.maxShownNames
     scope: route
     beyond: Only the most frequent are named.

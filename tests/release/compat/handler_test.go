@@ -64,7 +64,9 @@ var handlerEntries = []handlerEntry{
 
 // testFetchHandler checks that one build serves the responses that a fetch handler has returned in another, for
 // their lifetimes and without calling the handler. The field X-Call has the number of the call that made a response.
-func testFetchHandler(t *testing.T, writerBinary, readerBinary string) {
+//
+// Release 0.5.0 cannot tell which host a later release's entry is for, so as the reader it must call its handler.
+func testFetchHandler(t *testing.T, writerBinary, readerBinary string, reloads bool) {
 	var calls atomic.Int64
 	counter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprint(w, calls.Add(1))
@@ -90,6 +92,15 @@ func testFetchHandler(t *testing.T, writerBinary, readerBinary string) {
 	}
 
 	reader := serve(readerBinary)
+	if reloads {
+		for _, e := range handlerEntries {
+			if got := reader.expect(e.exchange).Header; got.Get("X-Call") == stored[e.name].Header.Get("X-Call") {
+				t.Errorf("%s: the reader has served the writer's entry: %v", e.name, got)
+			}
+		}
+		reader.expect(private) // whose key has a pass marker
+		return
+	}
 	for _, e := range handlerEntries {
 		e.check(t, reader.expect(e.exchange), stored[e.name], began)
 	}

@@ -19,8 +19,17 @@ import (
 
 // reader returns what reads the key for this request.
 func (x *exchange) reader(key string) (request.Reader, *problem.Problem) {
+	names, headers, refused := x.loaderHeaders()
+	if names == nil {
+		return x.namespace.Reader, refused
+	}
+	return callerReader{x.namespace.Reader, caller.New(key, names, headers)}, nil
+}
+
+// loaderHeaders returns the arguments of caller.New, or nil if the route passes no headers.
+func (x *exchange) loaderHeaders() ([]string, map[string]string, *problem.Problem) {
 	if len(x.route.LoaderHeaders) == 0 {
-		return x.namespace.Reader, nil
+		return nil, nil, nil
 	}
 	valuesOf := httploader.EndToEnd(x.Request.Header, x.FromTrustedProxy())
 	names, headers, size := make([]string, len(x.route.LoaderHeaders)), map[string]string{}, 0
@@ -35,16 +44,16 @@ func (x *exchange) reader(key string) (request.Reader, *problem.Problem) {
 		}
 		value := strings.Join(values, separator)
 		if strings.Contains(value, "{{secret:") { // a loader that copies it into a request would send its own secret
-			return nil, problem.InvalidRequest("the header " + name + " must not contain a secret placeholder")
+			return nil, nil, problem.InvalidRequest("the header " + name + " must not contain a secret placeholder")
 		}
 		headers[names[i]] = value
 		size += len(value)
 	}
 	if size > caller.MaxBytes {
-		return nil, &problem.Problem{Status: http.StatusRequestHeaderFieldsTooLarge, Code: "invalid-request",
+		return nil, nil, &problem.Problem{Status: http.StatusRequestHeaderFieldsTooLarge, Code: "invalid-request",
 			Detail: fmt.Sprintf("the headers that this route passes to its loader have %d bytes, which exceeds the limit of %d", size, caller.MaxBytes)}
 	}
-	return callerReader{x.namespace.Reader, caller.New(key, names, headers)}, nil
+	return names, headers, nil
 }
 
 // callerReader reads one caller's entry in place of the plain key's.

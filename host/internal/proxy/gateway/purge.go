@@ -4,6 +4,7 @@ package gateway
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net"
@@ -19,20 +20,33 @@ import (
 )
 
 const (
-	methodPurge = "PURGE"
-	purgeSyntax = "; PURGE accepts an exact URL, or a prefix that ends in .* or *"
+	methodPurge       = "PURGE"
+	purgeSecretHeader = "X-Purge-Secret" //nolint:gosec // the name of a header
+	purgeSyntax       = "; PURGE accepts an exact URL, or a prefix that ends in .* or *"
 )
 
-// mayPurge reports whether the route's purge list has the client.
-func (x *exchange) mayPurge() bool {
+// mayPurge reports whether the route lets the client invalidate.
+func (x *exchange) mayPurge() bool { return x.isInPurgeList() && x.hasPurgeSecret() }
+
+// hasPurgeSecret compares digests, so that the time tells nothing about the secret.
+func (x *exchange) hasPurgeSecret() bool {
+	o := &x.route.HTTP
+	return !o.NeedsPurgeSecret ||
+		o.PurgeSecret != "" && sha256.Sum256([]byte(x.Request.Header.Get(purgeSecretHeader))) == sha256.Sum256([]byte(o.PurgeSecret))
+}
+
+func (x *exchange) isInPurgeList() bool {
 	client, isProxy := x.nearestClient() // a proxy within an allowed network would admit everybody
 	return !isProxy && slices.ContainsFunc(x.route.HTTP.Purge, func(network netip.Prefix) bool { return network.Contains(client) })
 }
 
 func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 	if !x.mayPurge() {
-		return &problem.Problem{Status: http.StatusForbidden, Code: "purge-forbidden",
-			Detail: "the route's purge list does not have this client's address; behind a load balancer, listen.proxy.trusted-proxies must list that"}
+		detail := "the route's purge list does not have this client's address; behind a load balancer, listen.proxy.trusted-proxies must list that"
+		if x.isInPurgeList() {
+			detail = "the header " + purgeSecretHeader + " must have the route's purge-secret, which must not be empty"
+		}
+		return &problem.Problem{Status: http.StatusForbidden, Code: "purge-forbidden", Detail: detail}
 	}
 	if err := checkPurgeHeaders(x.Request.Header); err != nil {
 		return problem.InvalidRequest(err.Error() + purgeSyntax)

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/invalidation"
 )
 
@@ -84,7 +85,7 @@ func (x *exchange) kind() account.Operation {
 
 // serveNamespace answers from the acquired namespace.
 func (x *exchange) serveNamespace() *problem.Problem {
-	if proxy := httpcache.Of(x.namespace); proxy != nil {
+	if proxy := httpcache.Of(x.namespace); proxy != nil && !proxy.IsHandler() {
 		if refused := x.checkSpellings(); refused != nil {
 			return refused
 		}
@@ -104,12 +105,36 @@ func (x *exchange) serveNamespace() *problem.Problem {
 		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
 	}
 	key := x.route.KeyOf(x.routedTarget())
+	if resolve := x.namespace.Resolve; resolve != nil {
+		x.namespace = resolve(x.Request.Context(), key, x.decodesDelimiter(true))
+	}
+	proxy := httpcache.Of(x.namespace)
+	if x.decodesDelimiter(proxy != nil) {
+		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key",
+			Detail: "invalid key: this route would take %2F, %3F or %25 for a part of another path; use a route without a key"}
+	}
+	if proxy != nil {
+		return x.serveHandler(proxy, key)
+	}
 	return x.Repeat(func() *problem.Problem {
 		if x.namespace.Sets != nil {
 			return x.serveSet(key)
 		}
 		return x.serveValue(key)
 	})
+}
+
+// serveHandler answers a read from a fetch handler, which may pass the path on to an origin.
+func (x *exchange) serveHandler(proxy *httpcache.Proxy, key string) *problem.Problem {
+	visit := httploader.Visit{Client: x.Request, Key: key, Trusted: x.FromTrustedProxy(), RouteHost: x.route.Host}
+	refused := x.checkSpellings()
+	if refused == nil {
+		visit.Names, visit.Headers, refused = x.loaderHeaders()
+	}
+	if refused != nil {
+		return refused
+	}
+	return proxy.ServeVisit(x, &visit, x.want)
 }
 
 // asSender returns the request's context, in which the method and the route are the sender of invalidations.

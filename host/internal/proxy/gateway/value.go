@@ -1,19 +1,16 @@
 package gateway
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/internal/proxy/respond"
-	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -24,19 +21,28 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	if path, _, _ := strings.Cut(x.routedTarget(), "?"); x.route.Key != "" && encodedDelimiter.MatchString(path) {
-		reader = decodedReader{reader}
-	}
 	var found cache.Lookup
 	if err := x.Lookup(reader, respond.CompressedSource(x.namespace, x.Request), key, x.want, &found); err != nil {
 		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
 	}
-	x.setHeader("Cache-Status", caching.Status(found))
+	x.Detached() // a load has only the key and a context
+	return x.writeValue(key, &found, caching.Status(found), nil)
+}
+
+// WriteValue implements httpcache.Client.
+func (x *exchange) WriteValue(key string, found *cache.Lookup, cacheStatus string) *problem.Problem {
+	x.RecordLookup(found, nil)
+	return x.writeValue(key, found, cacheStatus, httploader.Sendable)
+}
+
+// writeValue answers with the result of a read. allow is that of respond.Value.
+func (x *exchange) writeValue(key string, found *cache.Lookup, cacheStatus string, allow func(string) bool) *problem.Problem {
+	x.setHeader("Cache-Status", cacheStatus)
 	if found.Kind != cache.Value {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	}
 	var plan respond.Plan
-	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: found})
+	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: *found, Allow: allow})
 	if plan.Stored.Get("Cache-Control") == "" {
 		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
 	}
@@ -44,17 +50,20 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 		x.setHeader("X-Content-Type-Options", "nosniff")
 	}
 	plan.Write(x)
-	x.Detached() // a load has only the key and a context
 	return nil
 }
 
-var encodedDelimiter = regexp.MustCompile(`(?i)%(2f|3f|25)`)
-
-// decodedReader tells the loader that the key has a decoded delimiter.
-type decodedReader struct{ from request.Reader }
-
-func (r decodedReader) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
-	return r.from.Read(caller.WithDecodedDelimiter(ctx, key), key, want)
+// decodesDelimiter reports whether the route's key is a path, in which a decoded parameter would name another
+// path than the route has matched. Every key of a fetch handler is a URL.
+func (x *exchange) decodesDelimiter(isURL bool) bool {
+	template := x.route.Key
+	if template == "" || !strings.Contains(x.path, "%") {
+		return false
+	}
+	has := func(escape string) bool { return strings.Contains(strings.ToUpper(x.path), escape) }
+	return has("%2F") && (isURL || strings.Contains(template, "/")) ||
+		has("%3F") && (isURL || strings.HasPrefix(template, "/")) ||
+		has("%25") && isURL
 }
 
 // serveSet answers with a set's members as a sorted JSON array. An absent set has none.

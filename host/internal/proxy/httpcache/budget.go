@@ -15,8 +15,10 @@ import (
 )
 
 // claim returns how much a client depends on the entry that was found.
-func (m *match) claim(want cache.Want) buffers.Claim {
+func (x *exchange) claim(m *match, want cache.Want) buffers.Claim {
 	switch {
+	case x.isHandler: // a new call would need the same room
+		return buffers.Essential
 	case m.isOwnLoad():
 		return buffers.Forced // in place of the copy that the load made
 	case want.Held, m.found.Source == cache.FromStale: // the origin must not be asked, or may be down
@@ -40,7 +42,7 @@ func (x *exchange) hold(m *match, claim buffers.Claim) bool {
 // serveWithoutRoom answers a request whose entry got no room. The origin answers if it
 // may and can. Otherwise the request waits for room, and looks the entry up again.
 func (x *exchange) serveWithoutRoom(ctx context.Context, want cache.Want) *problem.Problem {
-	if !want.Held && !x.originFailed {
+	if !want.Held && !x.originFailed && !x.isHandler {
 		out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: x.request.PassedHeader()}
 		resp, err := x.send(ctx, out)
 		if err == nil && resp.StatusCode < http.StatusInternalServerError {

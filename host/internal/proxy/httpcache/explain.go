@@ -25,14 +25,25 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if entry := entryIn(e); r.IsAnonymous() && entry.IsMarkerForCredentials() {
 		e = u.explainPast(ctx, e, r.VariantKey(entry, 1))
 	}
-	if names := entryIn(e).SelectedBy(); names != nil {
-		e.Why += "; the response is one variant, and a request with other values of " + alternatives(names) + " has an entry of its own"
-	}
-	e.Why += u.cookies.explanation()
+	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.unlisted.explanation(unlistedMisses)
 	if u.loader.OnAllHosts(url) {
 		e.Why = hostNeeded + e.Why
 	}
 	return e, nil
+}
+
+// describeVariant returns further clauses about the requests that an entry is for, or "".
+func describeVariant(entry httploader.Entry, r *httploader.Request) (text string) {
+	if origin := httploader.OriginOf(entry); origin != "" {
+		return "; the response is for " + origin + ", and any other scheme or host has an entry of its own"
+	}
+	if names := httploader.SelectingHeaders(entry, r); len(names) > 0 {
+		text = "; the response is one variant, and a request with other values of " + alternatives(names) + " has an entry of its own"
+	}
+	if httploader.HasGuessedLifetime(entry) {
+		text += "; the origin has stated no lifetime, so every request header that is not known to be harmless selects a variant"
+	}
+	return text
 }
 
 // explainInvalid is for a key that no request has. It can still have an entry, such as a variant.

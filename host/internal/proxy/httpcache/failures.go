@@ -17,7 +17,7 @@ const maxPlainReads = 3
 
 // afterOwnFailure continues a read whose load has failed with some client's request. The client that
 // has sent it keeps the error. Any other gets the result of a plain request, which all of them share.
-func (p *Proxy) afterOwnFailure(ctx context.Context, r *httploader.Request, want cache.Want, isVariant bool, m *match, failure error) error {
+func (p *Proxy) afterOwnFailure(ctx context.Context, r *httploader.Request, want cache.Want, m *match, failure error) error {
 	isOwn := m.forwarded || m.receiver.isStreaming()
 	want.Anew = false
 	switch {
@@ -26,12 +26,12 @@ func (p *Proxy) afterOwnFailure(ctx context.Context, r *httploader.Request, want
 	case !httploader.HasStandIn(r):
 		return httploader.ErrOutdated
 	case isOwn:
-		fill, ctx := p.newFill(context.WithoutCancel(ctx), httploader.Plain(r), m.key, isVariant)
+		fill, ctx := p.newFill(context.WithoutCancel(ctx), httploader.Plain(r), m)
 		p.readInBackground(ctx, fill, m.key, want)
 		return failure
 	}
 	for range maxPlainReads {
-		fill, ctx := p.newFill(ctx, httploader.Plain(r), m.key, isVariant)
+		fill, ctx := p.newFill(ctx, httploader.Plain(r), m)
 		if found, err := p.readPlainFill(ctx, fill, m.key, want); !caller.IsOwnFailure(err) {
 			m.found = found
 			m.found.Joined = true // it is not the response to this request

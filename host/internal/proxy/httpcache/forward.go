@@ -83,33 +83,6 @@ func (x *exchange) countHop() bool {
 	return true
 }
 
-// validate asks the origin whether the entry is also the response to this request. Validations run
-// in parallel and store nothing.
-func (x *exchange) validate(ctx context.Context, m *match) error {
-	out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: x.request.PassedHeader()}
-	out.Header["If-None-Match"] = []string{m.entry.Get("Etag")}
-	resp, err := x.send(ctx, out)
-	if err != nil {
-		return err
-	}
-	if resp.StatusCode != http.StatusNotModified {
-		resp.Reason = httploader.ReasonNoCache
-		return x.relayResponse(ctx, "stale", resp)
-	}
-	resp.Close()
-	h := x.w.Header()
-	for name, values := range resp.Updates() {
-		if h[name] == nil {
-			h[name] = values
-		}
-	}
-	if h["Age"] == nil {
-		h["Age"] = []string{"0"}
-	}
-	x.serveEntry(m, cacheStatus("stale", http.StatusNotModified, httploader.ReasonNoCache))
-	return nil
-}
-
 // relayResponse streams and closes a response that has arrived.
 func (x *exchange) relayResponse(ctx context.Context, fwd string, resp *httploader.Response) error {
 	defer resp.Close()

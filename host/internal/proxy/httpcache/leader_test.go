@@ -132,11 +132,14 @@ func TestStreamOutlastsItsCopy(t *testing.T) {
 				w.originSends(200, "own", cacheable)
 				w.send(source, "one ")
 				middle := exceed(w, source)
-				w.expectDetail(w.expect(waiter, 200, "own"), reason)
+				w.expect(waiter, 200, "own")
 				time.Sleep(time.Minute) // beyond loads.timeout
 				w.send(source, "two")
 				_ = source.Close()
 				w.expect(leader, 200, "one "+middle+"two")
+				if passes := a.passes.Snapshot(); passes[reason] != 1 {
+					w.Errorf("passes: %v", passes)
+				}
 			})
 		})
 	}

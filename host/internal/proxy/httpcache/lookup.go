@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -22,9 +23,12 @@ type match struct {
 	receiver *receiver // of the last read that could wait for a load
 
 	key     string
+	who     *caller.Caller // that the read of key needs; may be nil
 	found   cache.Lookup
 	entry   httploader.Entry
 	verdict httploader.Verdict
+	// isVariant reports that key is not the first that the request has read.
+	isVariant bool
 	// readOnly reports that the request may not fill, so that nothing is loaded for it.
 	readOnly bool
 	// forwarded is Fill.Forwarded of the last read.
@@ -34,6 +38,59 @@ type match struct {
 	// private is the origin's response to this very request, which no entry holds. It takes
 	// precedence over the other fields and over an error, and must be closed.
 	private *httploader.Response
+
+	// For readAlone.
+	alone      bool
+	marker     string                 // the value that the response may replace, or ""
+	validation *httploader.Validation // may be nil
+}
+
+// isAnswered reports whether the request has a response that no entry holds.
+func (m *match) isAnswered() bool { return m.private != nil || m.receiver.isStreaming() }
+
+// foundMarker reports whether the entry sends the request to the origin because of an earlier response.
+func (m *match) foundMarker() bool {
+	isMarker := m.verdict == httploader.Validate || m.verdict == httploader.Pass && m.entry.Kind != httpvalue.Complete
+	return isMarker && m.found.Kind == cache.Value && !m.readOnly && !m.outdated
+}
+
+// loadsAlone reports whether a lookup must be followed by readAlone. Every call of a handler is a load.
+func (p *Proxy) loadsAlone(m *match) bool {
+	return m.verdict != httploader.Usable && !m.isAnswered() && (p.isHandler || m.foundMarker())
+}
+
+// next returns the match for readAlone.
+func (m *match) next() match {
+	next := match{client: m.client, key: m.key, who: m.who, isVariant: m.isVariant, alone: true}
+	if m.foundMarker() {
+		next.marker = m.found.Value
+	}
+	return next
+}
+
+// validationOf returns what makes a request conditional on the entry that was found.
+func validationOf(found cache.Lookup) *httploader.Validation {
+	head, _ := httploader.EntryOf(found.Value, found.ContentType)
+	return &httploader.Validation{ETag: head.Get("Etag"), Entry: func() httploader.Entry {
+		value, _ := found.Derived.Whole(found.Value) // memory may have only its compressed form
+		whole, _ := httploader.EntryOf(value, found.ContentType)
+		return whole
+	}}
+}
+
+// readAlone loads m.key for this request alone. Unless that fails, m has a private response or a usable one.
+func (p *Proxy) readAlone(ctx context.Context, r *httploader.Request, m *match) error {
+	err := p.read(ctx, r, cache.Want{}, m)
+	if httploader.HasFailedForOther(r, err) { // the key backs off after that
+		m.key, m.who = httploader.NextKey(r, m.entry, 1)
+		m.marker = ""
+		err = p.read(ctx, r, cache.Want{}, m)
+	}
+	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+	if m.verdict = httploader.Usable; m.entry.Kind != httpvalue.Complete && !p.isHandler {
+		m.verdict = httploader.Pass
+	}
+	return err
 }
 
 // passReason returns why the entry that was found last does not answer the request.
@@ -56,18 +113,28 @@ func (m *match) passReason(r *httploader.Request) httploader.Reason {
 // find reads the URL's entry and then its variants, until one applies to the request. Every result
 // is judged, because a load that the request joined was made for another client.
 func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
-	m.key = r.Key()
+	m.key, m.who = httploader.FirstKey(r)
 	m.readOnly = !httploader.MayFill(r)
+	if m.readOnly && p.isHandler { // no visitor has this key
+		m.verdict = httploader.Pass
+		return nil
+	}
 	for mismatches := 0; ; {
-		if err := p.read(ctx, r, want, mismatches > 0, m); err != nil || m.private != nil || m.receiver.isStreaming() {
+		switch err := p.read(ctx, r, want, m); {
+		case err != nil && httploader.HasFailedForOther(r, err):
+			m.verdict = httploader.Mismatch
+		case err != nil || m.isAnswered():
 			return err
-		}
-		if m.found.Kind != cache.Value || m.outdated {
+		case m.found.Kind == cache.Absent && p.isHandler: // another loader or release has stored it
+			m.verdict = httploader.Usable
+			return nil
+		case m.found.Kind != cache.Value || m.outdated:
 			m.verdict = httploader.Pass
 			return nil
+		default:
+			m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+			m.verdict = r.Judge(m.entry)
 		}
-		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-		m.verdict = r.Judge(m.entry)
 		switch invalidated := m.found.Source == cache.FromStale && m.found.Grace == cache.NoGrace; {
 		case m.verdict == httploader.Validate && m.isOwnResponse():
 			m.verdict = httploader.Usable
@@ -82,7 +149,9 @@ func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want
 			return nil
 		}
 		mismatches, want.Anew = mismatches+1, false
-		if m.key = r.VariantKey(m.entry, mismatches); mismatches == maxMismatches || len(m.key) > p.policy.Limits.MaxKeyBytes {
+		m.key, m.who = httploader.NextKey(r, m.entry, mismatches)
+		m.isVariant = true
+		if mismatches == maxMismatches || m.who == nil && len(m.key) > p.policy.Limits.MaxKeyBytes {
 			return nil
 		}
 	}
@@ -95,8 +164,8 @@ func (m *match) isOwnResponse() bool { return m.isOwnLoad() && m.forwarded }
 func (m *match) isOwnLoad() bool { return m.found.Source == cache.FromLoader && !m.found.Joined }
 
 // read reads m.key. If that takes a load which this request leads, the origin gets this request.
-func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want, isVariant bool, m *match) (err error) {
-	if m.client != nil && want == (cache.Want{}) && p.readMemory(ctx, r, isVariant, m) {
+func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want, m *match) (err error) {
+	if m.client != nil && !m.alone && want == (cache.Want{}) && p.readMemory(ctx, r, m) {
 		return nil
 	}
 	if m.readOnly {
@@ -106,16 +175,21 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		ctx = m.client.w.LoadContext()
 	}
 	began := time.Now()
-	fill, reading := p.newFill(ctx, r, m.key, isVariant)
-	if m.client != nil {
+	fill, reading := p.newFill(ctx, r, m)
+	if m.client != nil && !p.isHandler {
 		m.receiver = &receiver{exchange: m.client, leave: fill.Leave}
 		fill.Receiver = m.receiver
 	}
-	m.found, err = p.cache.Read(reading, m.key, want)
+	if m.alone {
+		httploader.Alone(fill, m.validation)
+		m.found, err = p.cache.ReadAlone(reading, m.key, m.marker)
+	} else {
+		m.found, err = p.cache.Read(reading, m.key, want)
+	}
 	m.private = fill.Finish()
 	m.forwarded = fill.Forwarded()
-	if caller.IsOwnFailure(err) {
-		err = p.afterOwnFailure(ctx, r, want, isVariant, m, err)
+	if caller.IsOwnFailure(err) && !m.alone {
+		err = p.afterOwnFailure(ctx, r, want, m, err)
 	} else if m.found.Grace == cache.GraceError && m.client != nil && fill.Led() {
 		p.checkOrigin(ctx, r)
 	}
@@ -135,11 +209,13 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 }
 
 // readMemory reports whether memory has an entry for the client.
-func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, isVariant bool, m *match) (hit bool) {
+func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, m *match) (hit bool) {
 	if p.policy.RefreshWindow != policy.Off { // a refresh needs a Fill
 		var fill *httploader.Fill
-		fill, ctx = p.newFill(m.client.w.LoadContext(), r, m.key, isVariant)
+		fill, ctx = p.newFill(m.client.w.LoadContext(), r, m)
 		defer fill.Finish()
+	} else if m.who != nil {
+		ctx = caller.With(ctx, m.who)
 	}
 	if compressed := respond.CompressedSource(m.client.namespace, m.client.r); compressed != nil {
 		m.found, hit = compressed.AtHandCompressed(ctx, m.key)
@@ -149,11 +225,14 @@ func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, isVariant
 	return hit
 }
 
-// newFill is httploader.NewFill for a read of the cache.
-func (p *Proxy) newFill(ctx context.Context, r *httploader.Request, key string, isVariant bool) (*httploader.Fill, context.Context) {
-	fill, ctx := httploader.NewFill(ctx, r, key)
+// newFill is httploader.NewFill for a read of m.key.
+func (p *Proxy) newFill(ctx context.Context, r *httploader.Request, m *match) (*httploader.Fill, context.Context) {
+	if m.who != nil { // the cache makes its entry depend on the plain key, and gives that to the loader
+		return httploader.NewFill(caller.With(ctx, m.who), r, m.who.Key)
+	}
+	fill, ctx := httploader.NewFill(ctx, r, m.key)
 	fill.Preview = cache.Preview
-	if isVariant {
+	if m.isVariant {
 		url := r.Key()
 		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
 		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }
@@ -163,7 +242,7 @@ func (p *Proxy) newFill(ctx context.Context, r *httploader.Request, key string, 
 
 // joinedTooLate reports whether a read has joined a load whose response had expired before the read began.
 func (p *Proxy) joinedTooLate(r *httploader.Request, found *cache.Lookup, began time.Time) bool {
-	if found.Source != cache.FromLoader || !found.Joined {
+	if found.Source != cache.FromLoader || !found.Joined || p.isHandler {
 		return false
 	}
 	entry, isResponse := httploader.EntryOf(found.Value, found.ContentType)

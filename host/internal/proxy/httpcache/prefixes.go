@@ -25,9 +25,9 @@ func (u URLs) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache
 		case forms == nil:
 			outcomes[i].Err = &cache.InvalidError{What: "prefix", Text: u.loader.PrefixSyntax()}
 		case u.loader.OnAllHosts(prefix):
-			ofPaths.add(i, u.withoutLongAliases(forms)...)
+			ofPaths.add(i, withoutLongAliases(u.Cache, forms)...)
 		default:
-			ofKeys.add(i, u.withoutLongAliases(forms)...)
+			ofKeys.add(i, withoutLongAliases(u.Cache, forms)...)
 		}
 		if path, query, hasQuery := strings.Cut(prefix, "?"); forms != nil && hasQuery && query == "" {
 			withoutQuery.add(i, path)

@@ -1,4 +1,4 @@
-// Package httpcache serves a namespace with the built-in http loader as a shared HTTP cache. Package
+// Package httpcache serves a namespace with the built-in http loader or a fetch handler as a shared HTTP cache. Package
 // internal/httploader has the rules for what is stored. This package looks entries up, sends what
 // cannot be cached to the origin, and invalidates after writes.
 package httpcache
@@ -15,11 +15,11 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/caching"
-	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/notice"
@@ -35,7 +35,9 @@ type Proxy struct {
 	log       *slog.Logger
 	warnings  notice.Notice
 	passes    *Passes
-	cookies   cookieCounts
+	cookies   nameCounts // that cause passes
+	unlisted  nameCounts // headers that cause misses; see countUnlisted
+	isHandler bool
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 
 	servesWebDAV atomic.Bool // see noteWebDAV
@@ -55,14 +57,22 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 		loadFailed(ctx, l.WithoutCredentials(key), explained(err))
 	}
 	o.GraceOf, o.CallerCountsReads = l.GraceOf, true
-	o.Previewed = func(reader context.Context, preview any) bool { return httploader.Join(reader, l, preview) }
-	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
+	o.Suits = func(key, response string) bool {
+		r, ok := l.PlainRequest(key)
+		entry, _ := httploader.EntryOf(response, httpvalue.ContentType)
+		return ok && r.Judge(entry) == httploader.Usable
+	}
 	o.Caused = func(background, reader context.Context) context.Context {
 		if caused != nil {
 			background = caused(background, reader)
 		}
 		return httploader.InheritFill(background, reader)
 	}
+	if httploader.IsHandler(l) { // its response is whole when it arrives
+		return
+	}
+	o.Previewed = func(reader context.Context, preview any) bool { return httploader.Join(reader, l, preview) }
+	o.Forwards, o.UnlimitedForwards = httploader.HasLeader, !l.Config().LimitsForwards
 	log, name, warnings := o.Logger, o.Name, new(notice.Notice)
 	l.SetHooks(httploader.Hooks{AfterFill: cache.AfterFill, Detach: cache.Detach, CutOff: func() {
 		if warnings.Due() {
@@ -81,12 +91,16 @@ func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cac
 			o.Failed(err)
 			o.LoadFailed(ctx, key, err)
 		}}
-	ns.Reader, ns.Invalidator, ns.Prefixes, ns.Cache = p, p, p, p
+	p.isHandler = httploader.IsHandler(l)
+	ns.Reader, ns.Invalidator, ns.Prefixes = p, p, p
+	if ns.Cache != nil { // a handler's namespace may be a versioned cache
+		ns.Cache = p
+	}
 }
 
-// Of returns the Proxy of a namespace, or nil if it has no http loader.
+// Of returns the Proxy of a namespace, or nil if it has neither an http loader nor a fetch handler.
 func Of(ns *directory.Namespace) *Proxy {
-	p, _ := ns.Reader.(*Proxy)
+	p, _ := ns.Invalidator.(*Proxy)
 	return p
 }
 
@@ -112,6 +126,8 @@ type Client interface {
 	NotCached(httploader.Reason)
 	// BrokeOff is called if the origin has failed after the response began.
 	BrokeOff()
+	// WriteValue answers with what a fetch handler has returned, like a route to any other loader.
+	WriteValue(key string, found *cache.Lookup, cacheStatus string) *problem.Problem
 	// Detached is called if the request was answered from an entry, and no other goroutine can use it or the Client any more.
 	Detached()
 }
@@ -140,13 +156,16 @@ type exchange struct {
 func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Route, want cache.Want) *problem.Problem {
 	x, _ := exchanges.Get().(*exchange)
 	*x = exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.RequestThrough(r, target, w.FromTrustedProxy(), o)}
-	refused := x.serve(o, want)
+	defer x.recycle()
+	return x.serve(o, want)
+}
+
+func (x *exchange) recycle() {
 	if x.detached {
-		w.Detached()
+		x.w.Detached()
 		*x = exchange{}
 		exchanges.Put(x)
 	}
-	return refused
 }
 
 // exchanges are those of detached requests.
@@ -251,62 +270,4 @@ func wanted(want cache.Want, h http.Header, o *httploader.Route) cache.Want {
 	asked := caching.Wanted(h)
 	want.Held, want.Anew = asked.Held, o.ClientReload && (asked.Anew || asked.MaxAge == policy.Off)
 	return want
-}
-
-// serveCached answers a request that an entry may suit.
-func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
-	m := match{client: x}
-	err := x.find(ctx, &x.request, want, &m)
-	if x.awaitedRoom && (m.verdict != httploader.Usable || m.private != nil || m.receiver.isStreaming()) {
-		x.w.Holder().Drop() // the entry has gone meanwhile
-	}
-	switch {
-	case m.receiver.isStreaming():
-		return x.countPass(ctx, m.streamReason(), err, m.receiver.wait)
-	case m.private != nil:
-		return x.countPass(ctx, m.private.Reason, err, func() error { return x.relayResponse(ctx, "uri-miss", m.private) })
-	case err != nil:
-		refused := problemOf(ctx, err)
-		if !isGone(refused) {
-			x.cache.CountRead(&m.found, err)
-		}
-		return refused
-	case m.verdict == httploader.Usable:
-		return x.serveUsable(ctx, want, &m)
-	case want.Held:
-		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
-		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
-	case m.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(&m, buffers.Ordinary):
-		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error { return x.validate(ctx, &m) })
-	}
-	return x.pass(ctx, m.passReason(&x.request))
-}
-
-// serveUsable answers a request from the entry that suits it.
-func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *problem.Problem {
-	if !x.hold(m, m.claim(want)) {
-		*m = match{} // frees the entry's memory
-		return x.serveWithoutRoom(ctx, want)
-	}
-	if x.originFailed { // a request that has reached the origin is no hit
-		return x.countPass(ctx, httploader.ReasonBufferLimit, nil, func() error {
-			x.serveEntry(m, "cocache; fwd=bypass; detail="+httploader.ReasonBufferLimit.String())
-			return nil
-		})
-	}
-	x.cache.CountRead(&m.found, nil)
-	x.serveEntry(m, caching.Status(m.found))
-	x.detached = true // a load has its own copy of the request, and calls no receiver after Fill.Finish
-	return nil
-}
-
-// pass sends the request to the origin, and stores nothing.
-func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.Problem {
-	return x.countPass(ctx, reason, nil, func() error { return x.forward(ctx, reason) })
-}
-
-func (x *exchange) serveEntry(m *match, status string) {
-	h := x.w.Header()
-	h["Cache-Status"] = append(h["Cache-Status"], status)
-	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.key, Found: m.found, Allow: httploader.Sendable})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -80,7 +79,7 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 		r, ok := p.loader.PlainRequest(m.key)
 		switch {
-		case caller.IsOwnFailure(item.Err):
+		case caller.IsOwnFailure(item.Err), ok && httploader.HasFailedForOther(&r, item.Err):
 		case item.Err != nil:
 			states[i] = itemFound
 		case !ok || r.Judge(m.entry) != httploader.Usable:
@@ -105,11 +104,12 @@ func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lo
 // finish counts a read, and removes gzip from a response whose origin has only that coding. A Redis
 // client or another loader gets no headers, and could not tell that the body has one.
 func (p *Proxy) finish(ctx context.Context, found cache.Lookup, err error) (cache.Lookup, error) {
+	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
+	unwrap(&found, entry)
 	p.cache.CountRead(&found, err)
-	if err != nil {
+	if err != nil || p.isHandler {
 		return found, err
 	}
-	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
 	value, err := httploader.Decoded(ctx, p.loader, entry)
 	if value != nil {
 		found.Value, found.Derived, found.LocalTTL = stringOf(value), nil, 0 // it is no longer the copy in memory
@@ -128,7 +128,14 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 		return cache.Lookup{}, &cache.InvalidError{What: "key", Text: p.loader.KeySyntax()}
 	}
 	var m match
-	switch err := p.find(ctx, &r, want, &m); {
+	err := p.find(ctx, &r, want, &m)
+	if err == nil && !want.Held && p.loadsAlone(&m) {
+		m = m.next()
+		err = p.readAlone(ctx, &r, &m)
+	}
+	switch {
+	case m.private != nil && p.isHandler:
+		return lookupOfOwn(m.private.Value), nil
 	case m.private != nil, m.outdated:
 	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value && !m.readOnly:
 		return m.found, err
@@ -144,7 +151,7 @@ func (p *Proxy) readOrigin(ctx context.Context, r *httploader.Request, resp *htt
 	if err != nil {
 		return cache.Lookup{}, err
 	}
-	return cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, Value: stringOf(value), ContentType: httpvalue.ContentType}, nil
+	return lookupOfOwn(value), nil
 }
 
 // Policy implements verify.Cache.

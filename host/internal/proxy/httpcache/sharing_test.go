@@ -91,7 +91,7 @@ func TestPassMarker(t *testing.T) {
 		a.get("/p", "v1")
 		w.expectRequests(1)
 
-		w.originSends(200, "v2", cacheable)
+		w.originSends(200, "v2", "Cache-Control: no-store")
 		release := w.hold()
 		clients := []*client{a.start("GET /p", `If-None-Match: "x"`), a.start("GET /p"), b.start("GET /p")}
 		if r := w.expectRequests(3)[0]; r.Header.Get("If-None-Match") != `"x"` {
@@ -108,9 +108,13 @@ func TestPassMarker(t *testing.T) {
 		}
 
 		time.Sleep(w.config.PassTTL)
-		a.get("/p", "v2")
-		b.get("/p", "v2")
-		w.expectRequests(1)
+		release = w.hold()
+		clients = []*client{a.start("GET /p"), a.start("GET /p")}
+		w.expectRequests(1) // without a marker, the second waits
+		release()
+		for _, c := range clients {
+			w.expect(c, 200, "v2")
+		}
 	})
 }
 

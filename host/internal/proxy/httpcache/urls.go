@@ -60,12 +60,12 @@ func (p *Proxy) Purge(ctx context.Context, route *httploader.Route, hosts []stri
 // URLs is the namespace's cache for explain, and for writers whose keys come from data, such as invalidate-on rules.
 type URLs struct {
 	*cache.Cache
-	loader  *httploader.Loader
-	cookies *cookieCounts
+	loader *httploader.Loader
+	proxy  *Proxy
 }
 
 // URLs returns the namespace's cache, with operations that understand hosts and the routes' query rules.
-func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader, &p.cookies} }
+func (p *Proxy) URLs() URLs { return URLs{p.cache, p.loader, p} }
 
 // NormalKey returns the key under which a URL is stored.
 func (u URLs) NormalKey(url string) string {
@@ -82,7 +82,7 @@ func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalida
 	var keys, tags batch
 	for i, url := range urls {
 		if ofKeys, ofURL, ok := httploader.Invalidated(u.loader, url); ok {
-			keys.add(i, u.withoutLongAliases(ofKeys)...)
+			keys.add(i, withoutLongAliases(u.Cache, ofKeys)...)
 			tags.add(i, ofURL...)
 		} else {
 			outcomes[i].Err = &cache.InvalidError{What: "key", Text: u.loader.KeySyntax()}
@@ -94,8 +94,11 @@ func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalida
 }
 
 // withoutLongAliases drops the forms that are too long for a key, except the first, whose error the caller gets.
-func (u URLs) withoutLongAliases(forms []string) []string {
-	limit := u.Policy().Limits.MaxKeyBytes
+func withoutLongAliases(c *cache.Cache, forms []string) []string {
+	if len(forms) == 1 {
+		return forms
+	}
+	limit := c.Policy().Limits.MaxKeyBytes
 	return append(forms[:1], slices.DeleteFunc(forms[1:], func(form string) bool { return len(form) > limit })...)
 }
 
@@ -111,8 +114,10 @@ func (b *batch) add(index int, names ...string) {
 	}
 }
 
+type invalidator func(context.Context, []string) []cache.Invalidation
+
 // send invalidates the names, and merges each outcome into that of its item.
-func (b *batch) send(ctx context.Context, invalidate func(context.Context, []string) []cache.Invalidation, outcomes []cache.Invalidation) {
+func (b *batch) send(ctx context.Context, invalidate invalidator, outcomes []cache.Invalidation) {
 	if len(b.names) == 0 {
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -21,7 +20,6 @@ import (
 	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
-	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -173,47 +171,13 @@ func (s *stagedL1) Bookmark(ctx context.Context) (l1.Bookmark, error) {
 	return s.Namespace.Bookmark(ctx)
 }
 
-func (w *world) instance() *instance {
-	log, node := slog.New(slog.NewTextHandler(&w.log, nil)), entry.NewNodeID()
-	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: log})
-	feed := channel.Open(client, channel.Options{Logger: log})
-	loader, staged := httploader.New(testOrigin, w, w.config), &stagedL1{Namespace: client.Namespace("api", node)}
-	o := cache.Options{Name: "api", L1: staged, Feed: feed, Node: node, Loader: loader, Logger: log, Policy: w.policy,
-		Failed: func(error) {}, LoadFailed: func(context.Context, string, error) { w.failures.Add(1) }}
-	httpcache.Configure(&o, loader)
-	c, err := cache.New(context.Background(), o) //nolint:staticcheck // deprecated only for applications
-	if err != nil {
-		w.Fatal(err)
-	}
-	w.Cleanup(func() {
-		if err := c.Close(context.Background()); err != nil {
-			w.Error(err)
-		}
-		feed.Close()
-		client.Close()
-	})
-	ns := &directory.Namespace{Name: "api", Offer: directory.OfCache(c), Codec: policy.Raw}
-	passes := new(httpcache.Passes)
-	httpcache.Attach(ns, c, loader, o, passes)
-	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: staged, ns: ns, passes: passes}
-}
+func (w *world) instance() *instance { return w.open(httploader.New(testOrigin, w, w.config), nil) }
 
 const testOrigin = "http://origin.test"
 
 // reloaded returns the version that takes the place of i, with that origin and the world's config.
 func (i *instance) reloaded(origin string) *instance {
-	w := i.w
-	loader := httploader.New(origin, w, w.config)
-	o := cache.Options{Name: "api", Instead: i.cache, Loader: loader, Logger: slog.New(slog.DiscardHandler), Policy: w.policy,
-		Failed: func(error) {}, LoadFailed: func(context.Context, string, error) { w.failures.Add(1) }}
-	httpcache.Configure(&o, loader)
-	c, err := cache.New(context.Background(), o) //nolint:staticcheck // deprecated only for applications
-	if err != nil {
-		w.Fatal(err)
-	}
-	ns := &directory.Namespace{Name: "api", Offer: directory.OfCache(c), Codec: policy.Raw}
-	httpcache.Attach(ns, c, loader, o, i.passes)
-	return &instance{Proxy: httpcache.Of(ns), w: w, cache: c, l1: i.l1, passes: i.passes}
+	return i.w.open(httploader.New(origin, i.w, i.w.config), i)
 }
 
 // client implements httpcache.Client.
@@ -230,6 +194,8 @@ type client struct {
 	informed []string          // the status and Link of each informational response
 	aborted  bool
 
+	request     *http.Request
+	namespace   *directory.Namespace
 	invalidates []string
 	endStream   func() // as the listener calls it when a tenant is deleted
 }
@@ -298,7 +264,7 @@ func (i *instance) start(request string, headers ...string) *client {
 				panic(p)
 			}
 		}()
-		if p := i.Serve(c, r, target, route, want); p != nil {
+		if p := i.serve(c, r, target, route, want); p != nil {
 			c.WriteHeader(p.Status)
 		}
 	}()

@@ -55,11 +55,12 @@ type Rule struct {
 // KeyForm says which keys a namespace can have.
 type KeyForm uint8
 
-// The forms other than AnyKeys are those of an http loader.
+// Paths and HostsAndPaths are the forms of an http loader.
 const (
 	AnyKeys KeyForm = iota
 	Paths
 	HostsAndPaths
+	KeysOrPaths // of a script, which may be a fetch handler
 )
 
 // Cache is a namespace that rules invalidate.

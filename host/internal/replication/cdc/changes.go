@@ -61,8 +61,10 @@ func (c changes) add(namespace string, in invalidation.Invalidation) {
 // addRow adds the invalidations of a rule for the values of its template's columns.
 func (c changes) addRow(rule *Rule, values [][]byte) {
 	c.of(rule.Namespace).addRules(rule)
-	if rule.Keys == AnyKeys || rule.Kind == invalidation.KindTag {
+	if rule.Keys == AnyKeys || rule.Keys == KeysOrPaths || rule.Kind == invalidation.KindTag {
 		c.add(rule.Namespace, rule.invalidationOf(values))
+	}
+	if !rule.mayGiveURL(values) {
 		return
 	}
 	for _, spelled := range rule.spellInURL(values) {

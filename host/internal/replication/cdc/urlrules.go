@@ -18,6 +18,14 @@ var urlSpellings = [...]func(string) string{
 	url.QueryEscape,
 }
 
+// mayGiveURL reports whether the rule's key or prefix for a row's values may be a URL.
+func (r *Rule) mayGiveURL(values [][]byte) bool {
+	if r.Keys == AnyKeys || r.Kind == invalidation.KindTag {
+		return false
+	}
+	return r.Keys != KeysOrPaths || strings.HasPrefix(r.Template.Expand(values), "/")
+}
+
 // spellInURL returns the distinct spellings of a row's values. A value that starts the template is
 // a host or a path, and so is not encoded as a whole.
 func (r *Rule) spellInURL(values [][]byte) (all [][][]byte) {
@@ -39,7 +47,7 @@ func (r *Rule) spellInURL(values [][]byte) (all [][][]byte) {
 
 // unmatchedURL returns why a rule for a namespace whose keys are URLs matches none, or "" if it may.
 func (t table) unmatchedURL(rule *Rule) string {
-	if rule.Keys == AnyKeys || rule.Kind != invalidation.KindKey || len(rule.Template.Columns) == 0 {
+	if rule.Keys == AnyKeys || rule.Keys == KeysOrPaths || rule.Kind != invalidation.KindKey || len(rule.Template.Columns) == 0 {
 		return ""
 	}
 	// A path starts with a slash, and a host is followed by one.

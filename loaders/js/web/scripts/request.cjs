@@ -76,7 +76,7 @@ function parseURL(input) {
   return url.href;
 }
 
-const clonedContent = Symbol();
+const clonedContent = Symbol(), parsedURL = Symbol();
 
 /** @type {(request: Request) => AbortSignal | null | undefined} */
 let signalOf;
@@ -95,13 +95,13 @@ class Request extends Body {
 
   /**
    * @param {unknown} input
-   * @param {RequestInit & {[clonedContent]?: import("./body.cjs").Content}} [init]
+   * @param {RequestInit & {[clonedContent]?: import("./body.cjs").Content, [parsedURL]?: string}} [init]
    */
   constructor(input, init) {
     init = init ?? {};
     if (typeof init !== "object") throw new TypeError(`Request: the options must be an object, got ${typeof init}`);
     const source = input instanceof Request ? input : undefined;
-    const url = source ? source.#url : parseURL(input);
+    const url = source ? source.#url : init[parsedURL] ?? parseURL(input);
     const options = mergeOptions(source ? source.#options : defaults, init);
     const { body, signal = source && source.#signal } = init;
     if (signal != null && typeof signal.addEventListener !== "function") throw new TypeError("Request: signal must be an AbortSignal");
@@ -114,6 +114,8 @@ class Request extends Body {
     this.#options = options;
     this.#keepalive = Boolean(init.keepalive ?? source?.keepalive);
     this.#signal = signal;
+    const cf = Reflect.get(init, "cf") ?? (source && Reflect.get(source, "cf"));
+    if (cf !== undefined) Reflect.set(this, "cf", cf);
   }
 
   get url() { return this.#url; }
@@ -199,4 +201,16 @@ async function fetch(input, init, fromContext) {
   return response;
 }
 
-module.exports = { Request, fetch };
+/**
+ * Returns the request of a fetch handler. As on Cloudflare Workers, forwarding it passes redirects on to the client.
+ * Nothing is known of the client's location, so cf is empty.
+ * @param {string} url
+ * @param {string} host
+ * @param {Record<string, string>} headers
+ */
+function incoming(url, host, headers) {
+  const init = { [parsedURL]: url, headers: { ...headers, host }, redirect: /** @type {const} */ ("manual"), cf: {} };
+  return new Request(url, init);
+}
+
+module.exports = { Request, fetch, incoming };

@@ -188,6 +188,7 @@ func (m *Call) code(c *coder) {
 	if hasHeaders {
 		table(c, &m.Headers, c.text)
 	}
+	c.text(&m.URL)
 }
 
 // Stop ends a call. Its Result still comes.

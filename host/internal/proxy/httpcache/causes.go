@@ -1,0 +1,151 @@
+package httpcache
+
+// This file finds the cookies and headers that keep most of a route's requests from the cache. One analytics
+// cookie, or one header with a new value in each request, is enough to do that to all of a site's visitors.
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/httploader"
+)
+
+const (
+	maxCountedNames = 32 // names for each route
+	maxNameBytes    = 128
+	maxShownNames   = 8 // in a message
+	maxNamedRoutes  = 3 // in an explanation
+	// passesBeforeLog keeps a few requests from causing the message.
+	passesBeforeLog = 10
+	// passesRemembered is the count at which all of a route's counts are halved, so that they follow its traffic.
+	passesRemembered = 1024
+)
+
+// cause describes what a nameCounts counts.
+type cause struct{ names, effect, remedy string }
+
+var (
+	cookiePasses = cause{"cookies", "passes",
+		"list those that the origin does not need in the route's cookies.ignore, or start the proxy with --ignore-cookie; never list a session cookie"}
+	unlistedMisses = cause{"headers", "misses",
+		"list those that never change a response in the route's harmless-headers, or start the proxy with --harmless-header"}
+)
+
+// nameCounts is safe for concurrent use.
+type nameCounts struct {
+	mu      sync.Mutex
+	byRoute map[string]*routeCounts // guarded by mu
+}
+
+// routeCounts counts the reads of one route that were not cached.
+type routeCounts struct {
+	all, withNames int
+	byName         map[string]int
+	logged         bool
+}
+
+// countCookies counts a pass, and logs the cookies once they have caused most of its route's passes.
+func (x *exchange) countCookies(reason httploader.Reason) {
+	if reason == httploader.ReasonMethod {
+		return
+	}
+	var names []string
+	if reason == httploader.ReasonCredentials {
+		names = httploader.CredentialCookies(&x.request)
+	}
+	x.passes.KeyStats.Passed(x.request.Key(), reason.String(), names)
+	route := x.w.RouteName()
+	if toLog := x.cookies.count(route, names); toLog != "" {
+		x.log.Warn("cookies cause most of the route's passes to the origin, because they count as credentials; "+cookiePasses.remedy,
+			"route", route, "cookies", toLog)
+	}
+}
+
+// countUnlisted counts a miss whose response has a guessed lifetime, and logs the headers that select its variant
+// once most of the route's misses have had any.
+func (x *exchange) countUnlisted(loaded httploader.Entry) {
+	if !httploader.HasGuessedLifetime(loaded) {
+		return
+	}
+	route := x.w.RouteName()
+	if toLog := x.unlisted.count(route, httploader.UnlistedHeaders(&x.request)); toLog != "" {
+		x.log.Info("most of the route's misses have headers that select a variant, because the origin states no lifetime; "+unlistedMisses.remedy,
+			"route", route, "headers", toLog)
+	}
+}
+
+// count adds a read that the names have kept from the cache, if any. For each route, it returns the names to log once.
+func (c *nameCounts) count(route string, names []string) (toLog string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byRoute == nil {
+		c.byRoute = map[string]*routeCounts{}
+	}
+	passes := c.byRoute[route]
+	if passes == nil {
+		passes = &routeCounts{byName: map[string]int{}}
+		c.byRoute[route] = passes
+	}
+	passes.add(names)
+	if !passes.logged && passes.all >= passesBeforeLog {
+		toLog = passes.causes()
+		passes.logged = toLog != ""
+	}
+	return toLog
+}
+
+// explanation returns a further line that names the routes where the names are the main cause, or "".
+func (c *nameCounts) explanation(of cause) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var clauses []string
+	for _, route := range slices.Sorted(maps.Keys(c.byRoute)) {
+		if names := c.byRoute[route].causes(); names != "" && len(clauses) < maxNamedRoutes {
+			clauses = append(clauses, fmt.Sprintf("the %s %s cause most %s of the route %q", of.names, names, of.effect, route))
+		}
+	}
+	if clauses == nil {
+		return ""
+	}
+	return "\n" + strings.Join(append(clauses, of.remedy), "; ")
+}
+
+func (p *routeCounts) add(names []string) {
+	p.all++
+	if len(names) > 0 {
+		p.withNames++
+	}
+	for _, name := range names {
+		switch {
+		case len(name) > maxNameBytes || !httpguts.ValidHeaderFieldName(name): // clients choose it, and messages show it
+		case p.byName[name] > 0 || len(p.byName) < maxCountedNames:
+			p.byName[strings.Clone(name)]++
+		}
+	}
+	if p.all < passesRemembered {
+		return
+	}
+	p.all /= 2
+	p.withNames /= 2
+	for name := range p.byName {
+		p.byName[name] /= 2
+	}
+	maps.DeleteFunc(p.byName, func(_ string, count int) bool { return count == 0 })
+}
+
+// causes returns the most frequent names, or "" unless most reads have had any.
+func (p *routeCounts) causes() string {
+	if 2*p.withNames <= p.all {
+		return ""
+	}
+	names := slices.SortedFunc(maps.Keys(p.byName), func(a, b string) int {
+		return cmp.Or(cmp.Compare(p.byName[b], p.byName[a]), cmp.Compare(a, b))
+	})
+	return strings.Join(names[:min(len(names), maxShownNames)], ", ")
+}

@@ -1,0 +1,128 @@
+package httpcache
+
+// This file has what differs for a namespace with a fetch handler, whose responses are values and never streams.
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/cache"
+)
+
+// IsHandler reports whether the origin is a fetch handler.
+func (p *Proxy) IsHandler() bool { return p.isHandler }
+
+// ServeVisit is Serve for a GET or HEAD request to a fetch handler.
+func (p *Proxy) ServeVisit(w Client, v *httploader.Visit, want cache.Want) *problem.Problem {
+	request, err := httploader.HandlerRequest(p.loader, v)
+	switch {
+	case errors.Is(err, httploader.ErrInvalidKey):
+		return problemOf(v.Client.Context(), &cache.InvalidError{What: "key", Text: err.Error()})
+	case err != nil:
+		return problem.InvalidRequest(err.Error())
+	}
+	x, _ := exchanges.Get().(*exchange)
+	*x = exchange{Proxy: p, w: w, r: v.Client, request: request}
+	defer x.recycle()
+	return x.serveCached(v.Client.Context(), want)
+}
+
+// serveOwnValue answers with the response that the handler has made for this request alone.
+func (x *exchange) serveOwnValue(ctx context.Context, want cache.Want, m *match, fwd string) (refused *problem.Problem) {
+	own := m.private
+	m.found = lookupOfOwn(own.Value)
+	if !x.hold(m, buffers.Essential) {
+		*m = match{} // frees the response's memory
+		return x.serveWithoutRoom(ctx, want)
+	}
+	for _, name := range [...]string{"Set-Cookie", "Set-Cookie2"} {
+		if values := own.Header[name]; values != nil {
+			x.w.Header()[name] = values
+		}
+	}
+	x.countPass(ctx, own.Reason, nil, func() error {
+		x.relayed = &relayed{status: own.StatusCode}
+		refused = x.w.WriteValue(m.key, &m.found, cacheStatus(fwd, own.StatusCode, own.Reason))
+		return nil
+	})
+	return refused
+}
+
+// lookupOfOwn takes over a response that is not stored.
+func lookupOfOwn(value []byte) cache.Lookup {
+	return cache.Lookup{Kind: cache.Value, Source: cache.FromLoader, Value: stringOf(value), ContentType: httpvalue.ContentType}
+}
+
+// unwrap restores a handler's plain value or "not found". e is the entry in found.
+func unwrap(found *cache.Lookup, e httploader.Entry) {
+	value, contentType, exists, ok := httploader.Unwrapped(e)
+	if !ok {
+		return
+	}
+	found.Value, found.ContentType = value, contentType
+	found.Derived, found.LocalTTL = nil, 0 // it is no longer the copy in memory
+	if !exists {
+		found.Kind = cache.Absent
+	}
+}
+
+// Verified is the namespace of a fetch handler for verify. It compares an entry with the response for the same host.
+type Verified struct{ *Proxy }
+
+// Read implements verify.Cache.
+func (v Verified) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
+	found, _, err := v.readAnyHost(ctx, key, want)
+	return found, err
+}
+
+func (v Verified) readAnyHost(ctx context.Context, key string, want cache.Want) (cache.Lookup, *httploader.Request, error) {
+	found, err := v.cache.Read(ctx, key, want)
+	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
+	r, ok := httploader.RequestLike(v.loader, key, entry)
+	if !ok {
+		return cache.Lookup{Kind: cache.Unpopulated}, nil, err
+	}
+	unwrap(&found, entry)
+	return found, &r, err
+}
+
+// LoadUncached implements verify.Cache.
+func (v Verified) LoadUncached(ctx context.Context, key string) (cache.Lookup, error) {
+	if _, r, _ := v.readAnyHost(ctx, key, cache.Want{Held: true}); r != nil { // otherwise verify finds that the entry has gone
+		var fill *httploader.Fill
+		fill, ctx = httploader.NewFill(ctx, r, key)
+		defer fill.Finish()
+	}
+	found, err := v.cache.LoadUncached(ctx, key)
+	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
+	unwrap(&found, entry)
+	return found, err
+}
+
+// AnySpelling is the cache of a script that has a load function, or is not yet open. Another instance may run a
+// fetch handler, so an invalidation of a path also reaches its normal spelling.
+type AnySpelling struct{ *cache.Cache }
+
+// InvalidateAll implements directory.Invalidator.
+func (s AnySpelling) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
+	return s.invalidate(ctx, keys, httploader.InvalidatedKeys, s.Cache.InvalidateAll)
+}
+
+// InvalidatePrefixes implements directory.PrefixInvalidator.
+func (s AnySpelling) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation {
+	return s.invalidate(ctx, prefixes, httploader.InvalidatedKeyPrefixes, s.Cache.InvalidatePrefixes)
+}
+
+func (s AnySpelling) invalidate(ctx context.Context, names []string, spellings func(string) []string, send invalidator) []cache.Invalidation {
+	var all batch
+	for i, name := range names {
+		all.add(i, withoutLongAliases(s.Cache, spellings(name))...)
+	}
+	outcomes := make([]cache.Invalidation, len(names))
+	all.send(ctx, send, outcomes)
+	return outcomes
+}

@@ -1,0 +1,178 @@
+package httploader
+
+// This file is the load of a fetch handler. The engine only turns a request into a response, and plan.go
+// judges that like any origin's. It is whole when it arrives, so nothing is streamed.
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+	"unsafe"
+
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// namespaceLifetime stands for the namespace's ttl or absent-ttl, which the cache applies to a result without a TTL.
+const namespaceLifetime = httpfield.MaxSeconds * time.Second
+
+// handlerPassTTL is the pass-ttl of a handler, which has no such setting.
+const handlerPassTTL = 10 * time.Second
+
+// NewHandler returns a Loader whose origin is the fetch handler of a script. Of c, only the stale windows,
+// MaxValueBytes and KeyOrigin apply. It has nothing to close.
+func NewHandler(script loader.Loader, c Config) *Loader {
+	c.PassTTL = handlerPassTTL
+	return &Loader{config: c, handler: script}
+}
+
+// IsHandler reports whether l is from NewHandler.
+func IsHandler(l *Loader) bool { return l.handler != nil }
+
+// LoadKey calls a fetch handler for a caller that has no HTTP cache in front of it, such as a command or a Go
+// program. The result is an ordinary loader's, and says how the HTTP cache would store the response.
+func LoadKey(ctx context.Context, script loader.Loader, req loader.Request) (loader.Result, error) {
+	l := NewHandler(script, Config{})
+	fill, err := l.fillOf(context.Background(), req.Key)
+	if err != nil {
+		return loader.Result{}, err
+	}
+	fill.request.site.headers = caller.Headers(ctx)
+	d := &load{Loader: l, fill: fill, request: &fill.request}
+	resp, result, err := d.callHandler(ctx, req)
+	if resp == nil {
+		return result, err
+	}
+	plan := d.planOfHandler(resp, &result)
+	meta := httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge}
+	if plan.reason != Cacheable {
+		meta.Flags = httpvalue.FlagPersonal
+	}
+	result.NoStore = result.NoStore || plan.reason != Cacheable || plan.meta.Flags&httpvalue.FlagOnlyIfError != 0
+	result.Value, err = resp.encode(meta)
+	return result, err
+}
+
+// handlerResponse is a response that has not been judged.
+type handlerResponse struct {
+	*Response
+	body       string
+	initialAge time.Duration
+}
+
+func (r *handlerResponse) encode(meta httpvalue.Meta) ([]byte, error) {
+	head, err := httpvalue.Head(meta, r.Header)
+	if err != nil {
+		return nil, loader.Failf("%v", err)
+	}
+	return append(slices.Grow(head, len(r.body)), r.body...), nil
+}
+
+// callHandler returns the options of the script, and its response. That is nil if the result is anything else.
+func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerResponse, loader.Result, error) {
+	r := d.request
+	asked := caller.Request{Origin: r.site.scheme + r.site.host, Target: r.handlerTarget(), HostIsNamed: r.site.isNamed}
+	ctx = caller.With(ctx, &caller.Caller{Headers: r.site.headers, Request: asked})
+	ctx = context.WithValue(ctx, fillKey{}, nil) // the handler may read the same key in another namespace
+	req.Key, req.Previous, req.PreviousContentType = r.Key(), "", ""
+	result, err := d.handler.Load(ctx, req)
+	value := unsafe.String(unsafe.SliceData(result.Value), len(result.Value))
+	if err != nil || httpvalue.MetaOf(value, result.ContentType).Flags != httpvalue.FlagOfHandler {
+		return nil, result, err
+	}
+	if err := httpvalue.Check(value); err != nil { // a worker is not trusted
+		return nil, loader.Result{}, loader.Failf("response: %v", err)
+	}
+	parsed, _ := httpvalue.Parse(value)
+	header, now := http.Header(httpvalue.RestoreUnstored(parsed.Header())), time.Now()
+	delete(header, nonceHeader)
+	RelativizeLocation(header, asked.Origin)
+	resp := &Response{Response: &http.Response{StatusCode: parsed.Status, Header: header, ContentLength: -1}, sent: now, received: now}
+	return &handlerResponse{resp, parsed.Body, parsed.InitialAge}, result, nil
+}
+
+// planOfHandler completes the script's options from the response. A TTL among them overrides its headers.
+func (d *load) planOfHandler(resp *handlerResponse, options *loader.Result) storagePlan {
+	plan := d.plan(resp.Response)
+	tags, _ := tagsOf(resp.Header) // if they are malformed, only such a TTL stores the response
+	if options.Tags = append(options.Tags, tags...); len(options.Tags) > 1 {
+		options.Tags = asSet(options.Tags)
+	}
+	meta := httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge, Flags: flagIdentified}
+	switch {
+	case !MayFill(d.request):
+	case options.TTL != 0:
+		meta.Lifetime = resp.initialAge + namespaceLifetime
+		return storagePlan{meta: meta}
+	case plan.reason == Cacheable && plan.stated:
+		options.TTL = max(plan.ttl.Truncate(time.Millisecond), time.Millisecond)
+	case plan.reason != Cacheable && httpvalue.IsFailure(resp.StatusCode) && !isPersonal(resp.StatusCode, resp.Header):
+		options.NoStore = true // so it goes to the waiters
+		return storagePlan{meta: meta}
+	}
+	plan.meta.Flags &^= flagValidator // a handler gets no conditional request
+	return plan
+}
+
+// runHandler returns the entry for the handler's response, which is a pass marker if that cannot be shared.
+func (d *load) runHandler(ctx context.Context, req loader.Request) (loader.Result, error) {
+	d.fill.led.Store(true)
+	d.fill.forwarded.Store(true)
+	resp, result, err := d.callHandler(ctx, req)
+	switch {
+	case err != nil:
+		return loader.Result{}, siteFailure{err, d.request.siteText()}
+	case resp == nil && result.ContentType == httpvalue.ContentType: // another loader has taken the handler's place
+		return result, nil
+	case resp == nil:
+		return d.wrap(result)
+	}
+	plan := d.planOfHandler(resp, &result)
+	if plan.reason == Cacheable {
+		if result.Value, err = d.encodeForSite(resp, plan.meta); err != nil || int64(len(result.Value)) <= d.config.MaxValueBytes {
+			return result, err
+		}
+		plan.reason = ReasonTooLarge
+	}
+	delete(resp.Header, selectorHeader)
+	resp.Reason = plan.reason
+	if resp.Value, err = resp.encode(httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge}); err != nil {
+		return loader.Result{}, err
+	}
+	marker, err := d.marker(resp.Response, plan.reason, 0)
+	d.fill.deliver(resp.Response)
+	return marker, err
+}
+
+// encodeForSite returns a value that is only for the requests with the same scheme, host and spelling.
+func (d *load) encodeForSite(resp *handlerResponse, meta httpvalue.Meta) ([]byte, error) {
+	meta.Flags |= httpvalue.FlagOfHandler | httpvalue.FlagAnonymous | d.request.label(resp.Header, anonymous, nil)
+	return resp.encode(meta)
+}
+
+// wrap turns a handler's plain value or "not found" into a response, because only that can say which host it is for.
+func (d *load) wrap(result loader.Result) (_ loader.Result, err error) {
+	meta := httpvalue.Meta{Status: http.StatusOK, Received: time.Now(), Lifetime: namespaceLifetime, Flags: flagIdentified | flagBare}
+	if result.Status == loader.Absent {
+		meta.Status = http.StatusNotFound
+		meta.Flags |= flagNoDefaultStale
+	}
+	resp := &handlerResponse{Response: &Response{Response: &http.Response{Header: http.Header{}}}, body: string(result.Value)}
+	if result.ContentType != "" {
+		resp.Header.Set("Content-Type", result.ContentType)
+	}
+	result.Status, result.ContentType = loader.Value, httpvalue.ContentType
+	result.Value, err = d.encodeForSite(resp, meta)
+	return result, err
+}
+
+// Unwrapped returns what a handler has answered in place of a response. It reports false if e is a real one.
+func Unwrapped(e Entry) (value, contentType string, exists, ok bool) {
+	if e.Flags&flagBare == 0 {
+		return "", "", false, false
+	}
+	return e.Body, e.Get("Content-Type"), e.Status == http.StatusOK, true
+}

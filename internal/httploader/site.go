@@ -1,0 +1,200 @@
+package httploader
+
+// This file has the request of a fetch handler. It is made only of what selects the entry: the scheme, the
+// host, the key, and the route's loader-headers.
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const handlerKeySyntax = "the key of a fetch handler must be a UTF-8 path without dot segments, backslashes, # and control characters"
+
+// site is what a handler sees besides the key.
+type site struct {
+	scheme, host string // the scheme includes "://"
+	isNamed      bool   // see caller.Request.HostIsNamed
+	names        []string
+	headers      map[string]string
+}
+
+// Visit is a client's request for a fetch handler.
+type Visit struct {
+	Client *http.Request
+	// Key is the route's key for it.
+	Key string
+	// Trusted reports that the client is a proxy whose forwarding headers can be believed.
+	Trusted bool
+	// RouteHost is the route's host as it is configured.
+	RouteHost string
+	// Names and Headers are the route's loader-headers, as for caller.New.
+	Names   []string
+	Headers map[string]string
+}
+
+// The errors of HandlerRequest.
+var (
+	ErrInvalidKey  = errors.New(handlerKeySyntax)
+	ErrInvalidHost = errors.New("the host must be a name or an address, with an optional port")
+)
+
+// HandlerRequest describes a visit to the handler of l.
+func HandlerRequest(l *Loader, v *Visit) (Request, error) {
+	s := site{scheme: "http://", host: cmp.Or(v.Client.Host, "localhost"), names: v.Names, headers: v.Headers}
+	if v.Client.TLS != nil {
+		s.scheme = "https://"
+	}
+	if v.Trusted {
+		s.host = cmp.Or(firstMember(v.Client.Header, "X-Forwarded-Host"), s.host)
+		if scheme := strings.ToLower(firstMember(v.Client.Header, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
+			s.scheme = scheme + "://"
+		}
+	}
+	s.host = NormalHost(s.host)
+	s.isNamed = s.host == v.RouteHost
+	if s.host == "" || strings.ContainsFunc(s.host, isNotInHost) {
+		return Request{}, ErrInvalidHost
+	}
+	r, ok := l.requestTo(s, v.Key)
+	if !ok {
+		return Request{}, ErrInvalidKey
+	}
+	return r, nil
+}
+
+func firstMember(h http.Header, name string) string {
+	first, _, _ := strings.Cut(h.Get(name), ",")
+	return strings.TrimSpace(first)
+}
+
+func isNotInHost(c rune) bool {
+	return (c < 'a' || c > 'z') && (c < '0' || c > ':') && c != '.' && c != '-' && c != '_' && c != '[' && c != ']'
+}
+
+// keySite returns the site of a reader that has only a key.
+func (l *Loader) keySite() site {
+	return siteAt(cmp.Or(l.config.KeyOrigin, caller.StandInOrigin))
+}
+
+func siteAt(origin string) site {
+	hostAt := strings.Index(origin, "://") + len("://")
+	return site{scheme: origin[:hostAt], host: origin[hostAt:], isNamed: origin != caller.StandInOrigin}
+}
+
+// noHeaders keeps Request.Header from looking for a client. Nothing changes it.
+var noHeaders = http.Header{}
+
+// requestTo takes a key with a leading slash as a path and query, and any other as the text of a path.
+func (l *Loader) requestTo(s site, key string) (Request, bool) {
+	r := Request{loader: l, route: plainRoute, site: s, header: noHeaders, located: true, asked: key}
+	if !strings.HasPrefix(key, "/") {
+		r.urlForms = urlForms{target: key, normal: key}
+		return r, !isChangedByParsing(r.handlerTarget())
+	}
+	r.asked = strings.ReplaceAll(urlnorm.Sendable(key), " ", "%20")
+	if r.urlForms = plainRoute.identify(r.asked); r.credential != noCredential {
+		r.audience = unkeyed
+	}
+	return r, !isChangedByParsing(key)
+}
+
+// StandInURL returns the URL of a handler's request for a key, if no host is known.
+func StandInURL(key string) (string, error) {
+	r, ok := new(Loader).requestTo(site{}, key)
+	if !ok {
+		return "", &loader.Error{Kind: loader.BadKey, Message: handlerKeySyntax}
+	}
+	return caller.StandInOrigin + r.handlerTarget(), nil
+}
+
+// handlerTarget returns the path and query of the handler's request.
+func (r *Request) handlerTarget() string {
+	if strings.HasPrefix(r.target, "/") {
+		return r.target
+	}
+	return (&url.URL{Path: "/" + r.target}).EscapedPath()
+}
+
+// isChangedByParsing reports whether a URL parser would turn a target into another path, which the route might not serve.
+func isChangedByParsing(target string) bool {
+	path := pathOf(target)
+	if !utf8.ValidString(target) || strings.HasSuffix(target, " ") || strings.Contains(path, `\`) ||
+		strings.ContainsFunc(target, func(c rune) bool { return c < ' ' || c == '#' }) {
+		return true
+	}
+	for segment := range strings.SplitSeq(path, "/") {
+		if segment == "" || segment[0] != '.' && segment[0] != '%' {
+			continue
+		}
+		if segment = urlnorm.Unescape(segment); segment == "." || segment == ".." {
+			return true
+		}
+	}
+	return false
+}
+
+// IsNormalKey reports whether a handler's namespace would store a key as it is.
+func IsNormalKey(key string) bool {
+	return !strings.HasPrefix(key, "/") || plainRoute.identify(key).normal == key
+}
+
+// siteText takes the place of a digest in the selector of a handler's entry.
+func (r *Request) siteText() string {
+	if r.isRespelled() {
+		return r.site.scheme + r.site.host + " " + digestOf([]byte(r.target)).String()
+	}
+	return r.site.scheme + r.site.host
+}
+
+// hasSiteText reports whether siteText returns stored. Hits call it, so it usually makes no string.
+func (r *Request) hasSiteText(stored string) bool {
+	if r.isRespelled() {
+		return stored == r.siteText()
+	}
+	host, ok := strings.CutPrefix(stored, r.site.scheme)
+	return ok && host == r.site.host
+}
+
+// OriginOf returns the scheme and host for which a handler has made e, or "".
+func OriginOf(e Entry) string {
+	origin, _, _ := strings.Cut(e.selector().digest, " ")
+	if e.Flags&httpvalue.FlagOfHandler == 0 || !strings.Contains(origin, "://") {
+		return ""
+	}
+	return origin
+}
+
+// RequestLike returns the request for which a handler has made the entry of a key. It reports false if that
+// had another spelling, or if e is not a response.
+func RequestLike(l *Loader, key string, e Entry) (Request, bool) {
+	s := l.keySite()
+	if origin := OriginOf(e); origin != "" && origin != s.scheme+s.host {
+		s = siteAt(origin)
+		s.isNamed = false // a client has chosen it
+	}
+	r, ok := l.requestTo(s, key)
+	return r, ok && r.Judge(e) == Usable
+}
+
+// siteFailure is the error of a handler for one site. It has the text of that error.
+type siteFailure struct {
+	error
+	site string
+}
+
+func (f siteFailure) Unwrap() error { return f.error }
+
+// HasFailedForOther reports whether err is that of a handler's call for another host or spelling than r has.
+func HasFailedForOther(r *Request, err error) bool {
+	failure, ok := errors.AsType[siteFailure](err)
+	return ok && failure.site != r.siteText()
+}

@@ -1,0 +1,34 @@
+package httploader
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+)
+
+// A handler must see the path that its route has matched, and its key must be its own normal form.
+func FuzzHandlerRequest(f *testing.F) {
+	for _, key := range []string{"/a", "/a/../b", "/a/%2E%2e/b", "/.well-known/a", "a b/..", "/a?b=/../", "/caf\xc3\xa9", "/a?token=1", `/a\b`} {
+		f.Add(key, "shop.test:8000")
+	}
+	f.Add("/", "a;b")
+	l := NewHandler(nil, Config{})
+	f.Fuzz(func(t *testing.T, key, host string) {
+		r, err := HandlerRequest(l, &Visit{Client: &http.Request{Host: host}, Key: key})
+		if err != nil {
+			return
+		}
+		if strings.ContainsAny(r.siteText(), ";\r\n") {
+			t.Errorf("the selector would have %q", r.siteText())
+		}
+		if again, ok := l.requestTo(r.site, r.Key()); !ok || again.Key() != r.Key() {
+			t.Errorf("the key %q becomes %q", r.Key(), again.Key())
+		}
+		for segment := range strings.SplitSeq(pathOf(r.handlerTarget()), "/") {
+			if decoded, _ := url.PathUnescape(segment); decoded == "." || decoded == ".." {
+				t.Errorf("%q has a dot segment", r.handlerTarget())
+			}
+		}
+	})
+}

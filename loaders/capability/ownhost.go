@@ -1,0 +1,88 @@
+package capability
+
+// This file sends a fetch handler's requests for its own host to the namespace's origin, as Cloudflare Workers does.
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/loaders/internal/weburl"
+)
+
+// ownHost is the host of the request that a handler is answering. It is zero for any other loader.
+type ownHost struct {
+	host    string
+	isNamed bool // see caller.Request.HostIsNamed
+}
+
+func ownHostOf(asked caller.Request) ownHost {
+	if asked.Origin == "" {
+		return ownHost{}
+	}
+	u, err := weburl.Parse(asked.Origin, nil) // to spell it as the handler has seen it
+	if err != nil {
+		return ownHost{}
+	}
+	return ownHost{host: u.Host(), isNamed: asked.HostIsNamed}
+}
+
+// reroute returns the URL to request in place of u.
+func (f *Fetcher) reroute(u *weburl.URL, own ownHost) (*weburl.URL, error) {
+	if own.host == "" || u.Host() != own.host || u.Username() != "" || u.Password() != "" {
+		return u, nil
+	}
+	o, err := originOf(u)
+	if err != nil {
+		return u, nil //nolint:nilerr // the caller reports it
+	}
+	denied := &deniedError{what: fmt.Sprintf("fetch %.200s", o)}
+	switch isAllowed := f.origins.match(o); {
+	case httpfield.NormalOrigin(f.handlerOrigin) == o.String():
+		return u, nil
+	case isAllowed && !own.isNamed: // a client could lead the handler to that server, or away from it
+		denied.remedy = "the client has sent the name of this allowed origin as its Host; give the route a host"
+	case f.handlerOrigin != "":
+		return weburl.Parse(f.handlerOrigin+pathAndQuery(u), nil)
+	case isAllowed, f.pool != nil && f.pool.stub != nil:
+		return u, nil
+	default:
+		denied.remedy = "that is the handler's own host; set loader.origin to the server that should get such requests"
+	}
+	return nil, denied
+}
+
+func pathAndQuery(u *weburl.URL) string {
+	if query := u.Query(); query != "" {
+		return u.Pathname() + "?" + query
+	}
+	return u.Pathname()
+}
+
+// addForwarding tells the origin which host the client has used. The response is cached for that host alone.
+func (h *hop) addForwarding(header http.Header) {
+	if h.public == nil || header["X-Forwarded-Host"] != nil {
+		return
+	}
+	header["X-Forwarded-Host"] = []string{h.own.host}
+	if header["X-Forwarded-Proto"] == nil {
+		header["X-Forwarded-Proto"] = []string{h.public.Scheme()}
+	}
+}
+
+// hideOrigin gives a rerouted request's response the URLs of the public host.
+func (h *hop) hideOrigin(resp *FetchResponse) {
+	if h.public == nil || resp.Header == nil {
+		return
+	}
+	resp.URL = h.public.Href(true)
+	for _, name := range [...]string{"Location", "Content-Location"} {
+		to, err := weburl.Parse(resp.Header.Get(name), nil)
+		if err == nil && to.Host() == h.url.Host() {
+			fragment := strings.TrimPrefix(to.Href(false), to.Href(true))
+			resp.Header.Set(name, h.public.Scheme()+"://"+h.own.host+pathAndQuery(to)+fragment)
+		}
+	}
+}
