@@ -243,10 +243,14 @@ metrics:                                     # Prometheus metrics
   #   vary: X-Api-Version
   ## give each Accept, Accept-Language and Origin its own entry if the origin states no lifetime; with false, a request that may fill lacks these headers
   #   implied-vary: false
+  ## request headers that never change a response, besides the common ones; if the origin states no lifetime, any other selects a variant; a name may end in *
+  #   harmless-headers: X-Client-Version
   #   bypass-headers: X-Preview              # request headers with which a request always goes to the origin
   #   drop-set-cookie: true                  # remove Set-Cookie from the route's responses, so that they can be cached
   ## networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)
   #   purge: 10.0.0.0/8
+  ## secret that a PURGE must have in the header X-Purge-Secret; while it is empty, every PURGE is refused; off trusts the addresses alone
+  #   purge-secret: "$${PURGE_SECRET:-}"
   ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)
   #   credentials: key
   ## share responses with public or s-maxage between requests with and without credentials; safe only if the origin never marks a protected response that way
@@ -346,7 +350,7 @@ namespaces:                                  # namespaces by name; required unle
         ## headers to add to every request, in place of the client's; a value may contain {{secret:name}}
         # headers:
           # : users
-        ## lifetime of responses that state none; list unusual headers that identify a user in the route's credential-headers (default: the namespace's own ttl, or else off); or forever or off
+        ## lifetime of responses that state none; a request header that is not known to be harmless then selects a variant (default: the namespace's own ttl, or else off); or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared
         # pass-ttl: 10s
@@ -369,6 +373,8 @@ namespaces:                                  # namespaces by name; required unle
         # networks: [10.0.0.0/8]             # private networks (CIDR) that allowed origins may resolve to
         namespaces: []                       # other namespaces that the loader may read
         databases: []                        # databases that the loader may query
+      ## server that gets a fetch handler's requests for its own host, as in fetch(request); allow.http must have it too
+      # origin: "https://origin.example.com"
       # fetch:                               # how the loader's HTTP requests connect to origins
         # tls:                               # PEM files for HTTPS origins; changes apply within a second
           # ca-file: ca.pem                  # certificate authorities to trust in addition to the system's

@@ -15,7 +15,7 @@ const maxUnlistedNames = 8
 var harmlessNames = setOfHeaders(
 	// Browsers and HTTP clients, besides those of isOrdinary.
 	`Accept-Charset Content-Length Early-Data If-Range Max-Forwards Pragma Purpose Range Save-Data X-Moz X-Purpose
-	Postman-Token Amz-Sdk-Invocation-Id Amz-Sdk-Request X-Amz-User-Agent X-Goog-Api-Client X-Ms-Client-Request-Id
+	Idempotency-Key X-User-Agent Postman-Token Amz-Sdk-Invocation-Id Amz-Sdk-Request X-Amz-User-Agent X-Goog-Api-Client X-Ms-Client-Request-Id
 	Npm-Auth-Type Npm-Command Npm-In-Ci Cocache-Position`,
 	// Load balancers and CDNs.
 	`Cdn-Loop Cf-Connecting-Ip Cf-Connecting-Ipv6 Cf-Ray Client-Ip Connect-Time Cloudfront-Viewer-Address Do-Connecting-Ip

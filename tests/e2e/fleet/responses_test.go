@@ -26,11 +26,14 @@ type responses struct {
 func (f *responses) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range map[string]string{
 		"X-Load": strconv.FormatInt(f.loads.Add(1), 10), "X-Total-Count": "3", "Location": "/v1/namespaces", "Content-Type": "application/json",
-		"Set-Cookie": "a=1", "Clear-Site-Data": `"*"`, "Access-Control-Allow-Origin": "*", "X-Accel-Redirect": "/private", "Content-Security-Policy": "default-src *",
+		"Clear-Site-Data": `"*"`, "Access-Control-Allow-Origin": "*", "X-Accel-Redirect": "/private", "Content-Security-Policy": "default-src *",
 	} {
 		w.Header().Set(name, value)
 	}
 	status, _ := strconv.Atoi(r.URL.Path[1:4]) // the tests' keys start with one
+	if status >= 500 { // any other response would not be stored with it
+		w.Header().Set("Set-Cookie", "a=1")
+	}
 	body := `{"id":"200"}`
 	if strings.HasSuffix(r.URL.Path, ".html") {
 		w.Header().Set("Content-Type", "text/html")

@@ -63,7 +63,7 @@ limits:
     scope: request
     beyond: The request fails.
   - name: Window of a zstd response
-    constant: loaders/capability.maxZstdWindow
+    constant: loaders/internal/contentcoding.maxZstdWindow
     unit: bytes
     scope: request
     beyond: The request fails.

@@ -1,0 +1,28 @@
+package httploader
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+func TestWhatIsStored(t *testing.T) {
+	for _, c := range []struct {
+		status       int
+		cacheControl string
+		ttl          time.Duration
+		stored       bool
+	}{
+		{200, "max-age=0", 0, true}, {404, "", 0, true}, {301, "", 0, true},
+		{500, "", 0, false}, {429, "", 0, false}, {408, "", 0, false}, {200, "max-age=5, Private", 0, false}, {200, "no-store", 0, false},
+		{503, "no-store", time.Second, true},
+	} {
+		r := loader.Result{TTL: c.ttl}
+		JudgeLoaded(c.status, http.Header{"Cache-Control": {c.cacheControl}}, &r)
+		if r.NoStore == c.stored || r.TTL != c.ttl {
+			t.Errorf("%+v: %+v", c, r)
+		}
+	}
+}
