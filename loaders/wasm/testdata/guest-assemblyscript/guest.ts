@@ -65,7 +65,7 @@ function load(key: Uint8Array, ctx: Context): Result {
     return v ? value(v) : absent();
   }
   if (verb == "respond") {
-    const result = respond(418, [["x-word", text(rest)], ["set-cookie", "a=1"]], bytes("tea\n\npot"));
+    const result = respond(418, [["x-word", text(rest)], ["connection", "close"]], bytes("tea\n\npot"));
     return text(rest) == "once" ? result.noStore() : result;
   }
   if (verb == "post") return post(text(rest));

@@ -201,7 +201,7 @@ void cocache_handle(const cocache_request *r, cocache_answer *a) {
   else if (cocache_is(key, "nonsense")) a->status = 9;
   else if (cocache_is(key, "type")) a->content_type = cocache_text("image/png");
   else if (key.len > 8 && cocache_is((cocache_bytes){key.ptr, 8}, "respond/")) {
-    cocache_header headers[] = {{cocache_text("x-word"), {key.ptr + 8, key.len - 8}}, {cocache_text("set-cookie"), cocache_text("a=1")}};
+    cocache_header headers[] = {{cocache_text("x-word"), {key.ptr + 8, key.len - 8}}, {cocache_text("connection"), cocache_text("close")}};
     cocache_respond(a, 418, headers, 2, cocache_text("tea\n\npot"));
     if (cocache_is(key, "respond/once")) cocache_no_store(a);
   } else cocache_error(a, "", "no such key");

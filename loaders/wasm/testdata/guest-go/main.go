@@ -46,7 +46,7 @@ func load(key []byte, c *guest.Context) guest.Result {
 	case "echo":
 		return guest.Value([]byte(rest))
 	case "respond":
-		result := guest.Respond(418, [][2]string{{"x-word", rest}, {"set-cookie", "a=1"}}, []byte("tea\n\npot"))
+		result := guest.Respond(418, [][2]string{{"x-word", rest}, {"connection", "close"}}, []byte("tea\n\npot"))
 		if rest == "once" {
 			return result.NoStore()
 		}

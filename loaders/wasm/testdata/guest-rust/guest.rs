@@ -28,7 +28,7 @@ fn with_rest(verb: &[u8], rest: &[u8]) -> cocache::Result {
     let rest = std::str::from_utf8(rest)?;
     Ok(match verb {
         b"respond" => {
-            let answer = cocache::respond(418, &[("x-word", rest), ("set-cookie", "a=1")], "tea\n\npot");
+            let answer = cocache::respond(418, &[("x-word", rest), ("connection", "close")], "tea\n\npot");
             if rest == "once" { answer.no_store() } else { answer }
         }
         b"tags" => value("x").tags(rest.split(',')),
