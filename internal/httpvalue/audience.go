@@ -26,9 +26,12 @@ func (m Meta) IsForEverybody() bool {
 // shared it because it is public.
 func (m Meta) MayBeForCredentials() bool { return m.Flags&(FlagPublic|FlagAnonymous) == FlagPublic }
 
+// IsServerError reports whether a status is a 5xx.
+func IsServerError(status int) bool { return status >= http.StatusInternalServerError }
+
 // IsFailure reports whether a status says that the origin cannot answer now, and nothing about the resource.
 func IsFailure(status int) bool {
-	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests
+	return IsServerError(status) || status == http.StatusTooManyRequests
 }
 
 // MetaOf returns the zero Meta for a value that is not a response. That of a malformed response is a pass marker's.

@@ -2,7 +2,6 @@ package cache
 
 import (
 	"errors"
-	"net/http"
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -53,7 +52,7 @@ func (c *Cache) recordOrigin(loads []*load, callErr error) {
 	for _, l := range loads {
 		switch response := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType); {
 		case response.Flags&httpvalue.FlagOwnFailure != 0:
-		case response.Status >= http.StatusInternalServerError: // readers get it as it is, so it causes no backoff
+		case httpvalue.IsServerError(response.Status): // readers get it as it is, so it causes no backoff
 			call.Failed = append(call.Failed, l.key)
 		case l.Err == nil:
 			call.Loaded = append(call.Loaded, l.key)
