@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"net/textproto"
 	"regexp"
 	"slices"
@@ -46,7 +45,7 @@ func httpRouteFields(o *httploader.Options) field.Section {
 		{Name: "drop-set-cookie", Doc: "remove Set-Cookie from the route's responses, so that they can be cached", Example: "true",
 			Value: field.Unless(&o.DropSetCookie, field.Switch(&o.DropSetCookie))},
 		{Name: "purge", Doc: "networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)", Example: "10.0.0.0/8",
-			Value: purgeValue(&o.Purge)},
+			Value: ruleList(&o.Purge, endpoint.Networks(&o.Purge))},
 		{Name: "purge-secret", Doc: "secret that a PURGE must have in the header X-Purge-Secret; while it is empty, every PURGE is refused; " +
 			"off trusts the addresses alone", Example: "${PURGE_SECRET:-}", Needs: "purge", Value: purgeSecretValue(o)},
 		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)",
@@ -97,16 +96,6 @@ func tagsValue(dst *[]string) field.Value {
 		}
 	}
 	return v
-}
-
-func purgeValue(dst *[]netip.Prefix) field.Value {
-	return ruleList(dst, endpoint.Networks(dst)).Then(func(r *field.Reader, n *document.Node) {
-		for i, network := range *dst {
-			if network.Bits() == 0 {
-				r.Warn(n.Items[i], "lets every client empty the cache, without a token; list only the addresses of your application")
-			}
-		}
-	})
 }
 
 // minPurgeSecret is the least length of a purge-secret, which anybody can try to guess.

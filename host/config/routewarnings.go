@@ -4,6 +4,7 @@ package config
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -21,7 +22,9 @@ func (r *reader) warnIneffectiveRules(item *document.Node, o *httploader.Options
 	if path := item.Get("path"); o.DropSetCookie && path != nil && path.Text == "/" {
 		r.Warn(item.Get("drop-set-cookie"), "applies to every path and method here, so nobody can sign in; set it on a route for static files, such as /*.css")
 	}
-	if len(o.Purge) > 0 && item.Get("purge-secret") == nil {
+	if everybody := slices.IndexFunc(o.Purge, func(p netip.Prefix) bool { return p.Bits() == 0 }); everybody >= 0 && !o.NeedsPurgeSecret {
+		r.Warn(item.Get("purge").Items[everybody], "lets every client empty the cache, without a token; list only the addresses of your application")
+	} else if len(o.Purge) > 0 && item.Get("purge-secret") == nil {
 		r.Warn(item.Get("purge"), "trusts the client's address alone, so behind a proxy that hides it, every visitor can empty the cache; "+
 			"add a purge-secret, or write purge-secret: off")
 	}

@@ -23,12 +23,12 @@ func TestSpecHasEverything(t *testing.T) {
 		Args: []string{"a"}, AutoMTLS: true, Settings: map[string]string{"a": "b"},
 		Secrets:  map[string]config.Secret{"hidden": {Value: "h"}, "shown": {Value: "s", Expose: true}},
 		FetchTLS: capability.FetchTLS{CAFile: "ca.pem"}, FetchProxy: capability.FetchProxy{URL: "http://proxy.test"},
-		AllowHTTP: []string{"http://a.test"}, AllowNetworks: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
+		AllowHTTP: []string{"http://a.test"}, Origin: "http://a.test", AllowNetworks: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")},
 		Limits: config.LoaderLimits{Timeout: 1}, Databases: []config.Database{{Name: "main", URL: "u", Limits: config.DatabaseLimits{MaxRows: 5}}},
 	}}
 	s := loading.Spec(ns)
 	for field, value := range reflect.ValueOf(s).Fields() {
-		elsewhere := []string{"Modules", "Scripts", "Supervisor", "Namespaces", "Worker", "Late", "Log", "Lines", "CPU", // what only a host can give
+		elsewhere := []string{"Modules", "Scripts", "Supervisor", "Namespaces", "Worker", "Late", "Log", "Lines", "CPU", "BehindHTTPCache", // what only a host can give
 			"Stubs",       // what only a loader test has
 			"HTTP", "H2C", // what only an http loader has
 			"KeyFunction"} // what only a join has

@@ -126,7 +126,7 @@ func JudgeLoaded(status int, h http.Header, options *loader.Result) (flags uint1
 	case isPersonal(status, h):
 		options.NoStore = true
 		return httpvalue.FlagPersonal
-	case httpvalue.IsFailure(status), status == http.StatusRequestTimeout:
+	case httpvalue.IsFailure(status):
 		options.NoStore = true
 	}
 	return 0

@@ -31,7 +31,7 @@ func IsServerError(status int) bool { return status >= http.StatusInternalServer
 
 // IsFailure reports whether a status says that the origin cannot answer now, and nothing about the resource.
 func IsFailure(status int) bool {
-	return IsServerError(status) || status == http.StatusTooManyRequests
+	return IsServerError(status) || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
 }
 
 // MetaOf returns the zero Meta for a value that is not a response. That of a malformed response is a pass marker's.

@@ -176,7 +176,7 @@ func TestPassesDoNotDoubleTheOriginsLoad(t *testing.T) {
 
 func TestFailureKeepsTheStaleCopy(t *testing.T) {
 	for name, open := range producers {
-		for _, failure := range [][]string{{"429"}, {"503"}, {"429", "Set-Cookie: id=1"}, {"503", cacheable}} {
+		for _, failure := range [][]string{{"408"}, {"429"}, {"503"}, {"429", "Set-Cookie: id=1"}, {"503", cacheable}} {
 			t.Run(name+" "+strings.Join(failure, " "), func(t *testing.T) {
 				bubble(t, func(w *world) {
 					w.policy.TTL, w.policy.StaleIfError = time.Minute, time.Hour
@@ -185,7 +185,7 @@ func TestFailureKeepsTheStaleCopy(t *testing.T) {
 					w.originSends(200, "page", cacheable)
 					a.get("/a", "page")
 					sleep(time.Minute)
-					w.originSends(map[string]int{"429": 429, "503": 503}[failure[0]], "busy", failure[1:]...)
+					w.originSends(map[string]int{"408": 408, "429": 429, "503": 503}[failure[0]], "busy", failure[1:]...)
 					for range 3 {
 						sleep(2 * time.Second)
 						a.get("/a", "page")

@@ -39,6 +39,7 @@ func withHeader(name, value string) disturbance {
 }
 
 var disturbances = map[string]disturbance{
+	"408":            withStatus(408),
 	"429":            withStatus(429, "Retry-After: 1"),
 	"private 429":    withStatus(429, "Set-Cookie: id=1"),
 	"503":            withStatus(503, noStore),
