@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/policy"
@@ -44,6 +45,17 @@ type Namespace struct {
 	// Resolve is set while it may be unknown whether the loader is a fetch handler. It returns the namespace in which
 	// to read a key, which stays open as long as this one. It opens the loader unless the key is cached, or if mustKnow is set.
 	Resolve func(ctx context.Context, key string, mustKnow bool) *Namespace
+	// ResolveKey is set along with Resolve, and implements WrittenKey.
+	ResolveKey func(ctx context.Context, key string) string
+}
+
+// WrittenKey returns the key under which to write or lease a client's key. They differ only for a URL that the
+// namespace stores in its normal spelling.
+func (n *Namespace) WrittenKey(ctx context.Context, key string) string {
+	if n.ResolveKey != nil {
+		return n.ResolveKey(ctx, key)
+	}
+	return httpvalue.StoredKey(n.Invalidator, key)
 }
 
 // Directory knows the namespaces of the moment; a request asks it once, so a

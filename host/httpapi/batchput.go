@@ -44,6 +44,7 @@ func (c *call) batchPut() *problem.Problem {
 			answers[i] = c.failed(it.key, refused)
 			continue
 		}
+		put.Key = c.space.WrittenKey(c.Request.Context(), put.Key)
 		puts, at = append(puts, put), append(at, i)
 	}
 	for j, err := range c.space.Cache.PutAll(c.writing(), puts) {

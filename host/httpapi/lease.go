@@ -12,7 +12,6 @@ import (
 	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -37,7 +36,7 @@ func withLeases(h handler) handler {
 		if c.space.Leases == nil {
 			return problem.NoRemoteLeases()
 		}
-		c.Key = httpvalue.StoredKey(c.space.Reader, c.Key)
+		c.Key = c.writtenKey()
 		return h(c)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/policy"
@@ -20,13 +19,15 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
+func (c *call) writtenKey() string { return c.space.WrittenKey(c.Request.Context(), c.Key) }
+
 // put stores the whole body or nothing, as every PUT does.
 func (c *call) put() *problem.Problem {
 	value, options, refused := c.value()
 	if refused != nil {
 		return refused
 	}
-	return c.wrote(c.space.Cache.Put(c.writing(), c.Key, value, options))
+	return c.wrote(c.space.Cache.Put(c.writing(), c.writtenKey(), value, options))
 }
 
 func (c *call) putIfNewer() *problem.Problem {
@@ -38,7 +39,7 @@ func (c *call) putIfNewer() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wroteVersion(version, c.space.Sequencer.PutIfNewer(c.writing(), httpvalue.StoredKey(c.space.Invalidator, c.Key), value, version, options))
+	return c.wroteVersion(version, c.space.Sequencer.PutIfNewer(c.writing(), c.writtenKey(), value, version, options))
 }
 
 // putSole stores the only copy of a value.
@@ -128,7 +129,7 @@ func (c *call) invalidateIfNewer() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wroteVersion(version, c.space.VersionedCache.InvalidateIfNewer(c.writing(), httpvalue.StoredKey(c.space.Invalidator, c.Key), version))
+	return c.wroteVersion(version, c.space.VersionedCache.InvalidateIfNewer(c.writing(), c.writtenKey(), version))
 }
 
 // delete removes the only copy; that there was none is all right.
@@ -159,7 +160,7 @@ func (c *call) evict() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	return c.wrote(c.space.VersionedCache.Evict(c.writing(), httpvalue.StoredKey(c.space.Invalidator, c.Key)))
+	return c.wrote(c.space.VersionedCache.Evict(c.writing(), c.writtenKey()))
 }
 
 // purge forgets the version with the value.

@@ -134,7 +134,7 @@ func (k *call) expireTime(unit time.Duration) (reply, error) {
 	if k.space.Keyspace == nil {
 		return nil, errWrongType
 	}
-	current, err := k.space.Keyspace.Read(k.ctx, httpvalue.StoredKey(k.space.Reader, k.key))
+	current, err := k.space.Keyspace.Read(k.ctx, httpvalue.StoredKey(k.space.Invalidator, k.key))
 	switch {
 	case err != nil:
 		return nil, k.fault(k.space, err)

@@ -10,7 +10,6 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/host/tenant"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -36,7 +35,7 @@ func withLeases(h handler) row {
 		if k.space.Leases == nil {
 			return nil, problem.NoRemoteLeases()
 		}
-		k.key = httpvalue.StoredKey(k.space.Reader, k.key)
+		k.key = k.writtenKey()
 		return h(k)
 	}
 	return row{directory.KindCache: checked, directory.KindVersionedCache: checked}

@@ -8,7 +8,6 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/resp"
 	"github.com/cocache/cocache/internal/buffers"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/store"
 )
@@ -18,7 +17,7 @@ func (k *call) update(decide func(cache.Current) (cache.Change, error)) error {
 	if k.space.Keyspace == nil {
 		return errWrongType
 	}
-	err := k.space.Keyspace.Update(k.writing(), httpvalue.StoredKey(k.space.Reader, k.key), decide)
+	err := k.space.Keyspace.Update(k.writing(), k.writtenKey(), decide)
 	if _, refused := err.(refusal); err == nil || refused {
 		return err
 	}
@@ -232,7 +231,7 @@ func (k *call) valueAt(i int) []byte { return k.args[2*i+1] }
 func (k *call) putAllInCache(p part) []outcome {
 	puts := make([]cache.Put, len(p.keys))
 	for i, key := range p.keys {
-		puts[i] = cache.Put{Key: key, Value: k.valueAt(p.at[i])}
+		puts[i] = cache.Put{Key: p.space.WrittenKey(k.ctx, key), Value: k.valueAt(p.at[i])}
 	}
 	all := make([]outcome, len(puts))
 	for i, err := range p.space.Cache.PutAll(k.writing(), puts) {

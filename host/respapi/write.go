@@ -26,7 +26,7 @@ func (k *call) put(value []byte, ttl time.Duration, m store.Match) (done bool, e
 	o := cache.PutOptions{TTL: ttl}
 	switch {
 	case k.space.Cache != nil:
-		err = k.space.Cache.Put(k.writing(), k.key, value, o)
+		err = k.space.Cache.Put(k.writing(), k.writtenKey(), value, o)
 	case k.space.Store == nil: // a view
 		return false, errWrongType
 	case m.Absent || m.Exists:
@@ -42,6 +42,8 @@ func (k *call) put(value []byte, ttl time.Duration, m store.Match) (done bool, e
 	}
 	return true, nil
 }
+
+func (k *call) writtenKey() string { return k.space.WrittenKey(k.ctx, k.key) }
 
 func (k *call) setEX() (reply, error) { return k.setFor(timeFormats["EX"]) }
 func (k *call) setPX() (reply, error) { return k.setFor(timeFormats["PX"]) }

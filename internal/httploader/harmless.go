@@ -1,7 +1,7 @@
 package httploader
 
 // This file lists the request headers by which an origin is not expected to select a response. Where the
-// lifetime is a guess, any other header selects a variant. A missing name therefore only costs hits.
+// lifetime is a guess, any other header selects a variant. A missing name therefore only costs its senders hits.
 
 import (
 	"net/textproto"
@@ -18,7 +18,8 @@ var harmlessNames = setOfHeaders(
 	Idempotency-Key X-User-Agent Postman-Token Amz-Sdk-Invocation-Id Amz-Sdk-Request X-Amz-User-Agent X-Goog-Api-Client X-Ms-Client-Request-Id
 	Npm-Auth-Type Npm-Command Npm-In-Ci Cocache-Position`,
 	// Load balancers and CDNs.
-	`Cdn-Loop Cf-Connecting-Ip Cf-Connecting-Ipv6 Cf-Ray Client-Ip Connect-Time Cloudfront-Viewer-Address Do-Connecting-Ip
+	`Akamai-Grn Akamai-Origin-Hop Rndr-Id X-Appengine-Request-Log-Id
+	Cdn-Loop Cf-Connecting-Ip Cf-Connecting-Ipv6 Cf-Ray Client-Ip Connect-Time Cloudfront-Viewer-Address Do-Connecting-Ip
 	Fastly-Client-Ip Fastly-Ff Fly-Client-Ip Fly-Request-Id Total-Route-Time True-Client-Ip Surrogate-Capability
 	X-Amz-Cf-Id X-Appgw-Trace-Id X-Arr-Log-Id X-Azure-Clientip X-Azure-Ref X-Azure-Requestchain X-Azure-Requestchainv2
 	X-Azure-Socketip X-Client-Ip X-Client-Port X-Cluster-Client-Ip X-Envoy-Attempt-Count X-Envoy-Decorator-Operation
@@ -26,7 +27,7 @@ var harmlessNames = setOfHeaders(
 	X-Forwarded-Client-Ip X-Forwarded-Client-Port X-Kong-Request-Id X-Nginx-Proxy X-Original-Forwarded-For X-Queue-Start
 	X-Real-Ip X-Request-Start X-Timer X-Unique-Id X-Varnish X-Vcap-Request-Id X-Vercel-Id`,
 	// Request IDs and tracing.
-	`B3 Baggage Correlation-Context Correlation-Id Elastic-Apm-Traceparent Grpc-Trace-Bin Newrelic Request-Context Request-Id
+	`B3 Baggage Client-Request-Id Correlation-Context Correlation-Id Elastic-Apm-Traceparent Grpc-Trace-Bin Newrelic Request-Context Request-Id
 	Sentry-Trace Sw8 Sw8-Correlation Sw8-X Tracestate Uber-Trace-Id X-Amzn-Trace-Id X-Cloud-Trace-Context X-Correlation-Id
 	X-Dynatrace X-Honeycomb-Trace X-Ot-Span-Context X-Span-Id X-Trace-Id`,
 )

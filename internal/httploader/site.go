@@ -36,9 +36,17 @@ type Visit struct {
 	Trusted bool
 	// RouteHost is the route's host as it is configured.
 	RouteHost string
+	// Route is needed if the client is trusted.
+	Route HostRoute
 	// Names and Headers are the route's loader-headers, as for caller.New.
 	Names   []string
 	Headers map[string]string
+}
+
+// HostRoute is the route that a visit has matched.
+type HostRoute interface {
+	// ServesHost reports whether the visit would have matched the same route with that Host.
+	ServesHost(host string) bool
 }
 
 // The errors of HandlerRequest.
@@ -54,7 +62,10 @@ func HandlerRequest(l *Loader, v *Visit) (Request, error) {
 		s.scheme = "https://"
 	}
 	if v.Trusted {
-		s.host = cmp.Or(firstMember(v.Client.Header, "X-Forwarded-Host"), s.host)
+		// A proxy may pass on its client's header, which must not lead to the entries of another route.
+		if host := firstMember(v.Client.Header, "X-Forwarded-Host"); host != "" && v.Route.ServesHost(host) {
+			s.host = host
+		}
 		if scheme := strings.ToLower(firstMember(v.Client.Header, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
 			s.scheme = scheme + "://"
 		}

@@ -18,6 +18,7 @@ import (
 )
 
 // MaxVariants limits the variants of one URL, for anonymous requests and for each set of keyed credentials.
+// Requests whose unlisted headers select a variant have as many more.
 const MaxVariants = 256
 
 // maxVaryNames limits the headers in a response's Vary, because every hit compares them.
@@ -155,6 +156,9 @@ func (r *Request) fits(e Entry) bool {
 func (r *Request) VariantKey(e Entry, mismatches int) string {
 	sum := sha256.Sum256(append([]byte(r.varyDigest(e.selector().names)+r.route.rules), byte(mismatches)))
 	slot := binary.BigEndian.Uint32(sum[:]) % MaxVariants
+	if HasGuessedLifetime(e) && r.unlisted() != nil { // such a header may be new in each request, and take every slot
+		slot += MaxVariants
+	}
 	audience := r.audience
 	if !MayFill(r) {
 		audience = anonymous

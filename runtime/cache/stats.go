@@ -177,7 +177,7 @@ func (c *Cache) recordFill(reply l1.Filled, err error) {
 func (l *load) recordLoad(took time.Duration, returned error) {
 	outcome, err := l.outcome(), l.Err
 	status := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Status
-	if outcome == &l.counts.loads.Value && (status >= 500 || l.keepsOld) {
+	if outcome == &l.counts.loads.Value && (httpvalue.IsServerError(status) || l.keepsOld) {
 		outcome, err = &l.counts.loads.Failed, loader.Failf("the response has status %d", status)
 	}
 	if outcome == &l.counts.loads.Rejected { // the loader did not run

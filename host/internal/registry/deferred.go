@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -81,13 +82,25 @@ func (v *Version) resolveRead(ctx context.Context, key string, mustKnow, mayLoad
 	return v.afterOpening(ctx)
 }
 
+// resolveKey implements directory.Namespace.ResolveKey. Only a URL in another spelling needs an open loader.
+func (v *Version) resolveKey(ctx context.Context, key string) string {
+	if httploader.IsNormalKey(key) {
+		return key
+	}
+	ns := v.resolve(ctx, key, true)
+	if ns == &v.api && (v.source.Deferred() || !v.fitsLoader()) { // it does not open here, but may run on another instance
+		ns.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})
+	}
+	return httpvalue.StoredKey(ns.Invalidator, key)
+}
+
 // offerOpening lets reads open a loader that was deferred when the version was built.
 func (v *Version) offerOpening() {
 	opener := loaderOpener{Reader: v.api.Reader, version: v}
 	opener.local, _ = v.api.Reader.(localReader)
 	v.api.Reader = opener
 	if v.handles || v.config.Code().Engine == config.JS {
-		v.api.Resolve = v.resolve
+		v.api.Resolve, v.api.ResolveKey = v.resolve, v.resolveKey
 	} else {
 		v.resolved.Store(true)
 	}

@@ -157,6 +157,28 @@ func (r *Route) KeyOf(target string) string {
 	return r.expand(path, urlnorm.Unescape)
 }
 
+// InjectsDelimiter reports whether a decoded parameter would make KeyOf name another path or query than the key
+// template does. isURL is set if every key of the namespace is a URL. Otherwise one with a leading slash is.
+func (r *Route) InjectsDelimiter(path string, isURL bool) bool {
+	isURL = isURL || strings.HasPrefix(r.Key, "/")
+	if r.Key == "" || !isURL && !strings.Contains(r.Key, "/") || !strings.ContainsAny(path, `%&#\`) {
+		return false
+	}
+	hasQuery := strings.Contains(r.Key, "?")
+	isDelimiter := func(c rune) bool { return c < ' ' || c == '?' || c == '#' || c == '\\' || c == '&' && hasQuery }
+	texts := r.pattern.values(make([]string, 0, 8), path)
+	for _, at := range r.key.segments {
+		decoded := urlnorm.Unescape(texts[at])
+		if strings.Count(decoded, "/") != strings.Count(texts[at], "/") {
+			return true
+		}
+		if isURL && (strings.ContainsFunc(decoded, isDelimiter) || urlnorm.Unescape(decoded) != decoded) {
+			return true
+		}
+	}
+	return false
+}
+
 // URLOf is KeyOf for a namespace whose keys are URLs. Parameters stay encoded, and the query is kept.
 func (r *Route) URLOf(target string) string {
 	if r.Key == "" {

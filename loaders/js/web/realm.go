@@ -159,7 +159,7 @@ func (r *Realm) NewRequest(url string, headers goja.Value) goja.Value {
 	return r.construct(r.require("request").Get("Request"), r.rt.ToValue(url), r.newObject(members{"headers": headers}))
 }
 
-// IncomingRequest is NewRequest with what Cloudflare Workers gives a handler. It returns nil if the URL is invalid.
+// IncomingRequest returns the GET request that Cloudflare Workers would give a handler. It returns nil if the URL is invalid.
 func (r *Realm) IncomingRequest(url string, headers goja.Value) goja.Value {
 	parsed, err := weburl.Parse(url, nil)
 	if err != nil {

@@ -71,6 +71,9 @@ routes: [{ host: one.shop.test, path: /, namespace: app }, { host: two.shop.test
 	if read(b, "/caf%c3%a9", oneHost, "fetch ") == one {
 		t.Error("an instance that had not opened the handler has lost an invalidation")
 	}
+	restart()
+	b.As(token).Must(t, "PUT app/keys/%2Fcaf%C3%A9", `"put"`, "Content-Type: application/json")
+	read(b, "/caf%C3%A9", oneHost, `"put"`)
 
 	var readers sync.WaitGroup
 	var stopped atomic.Bool

@@ -31,7 +31,7 @@ func (f *responses) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(name, value)
 	}
 	status, _ := strconv.Atoi(r.URL.Path[1:4]) // the tests' keys start with one
-	if status >= 500 { // any other response would not be stored with it
+	if status >= 500 {                         // any other response would not be stored with it
 		w.Header().Set("Set-Cookie", "a=1")
 	}
 	body := `{"id":"200"}`

@@ -32,10 +32,18 @@ func TestRouteParameterCannotReachAnotherPathOfAHandler(t *testing.T) {
 func TestRouteWithAKeyDoesNotServeAnotherPathsEntry(t *testing.T) {
 	t.Parallel()
 	for _, script := range []string{"export default { fetch: (r) => new Response(r.url) }", "export const load = (key) => key"} {
-		in := start(t, listeners+embedded+`routes: [{ path: "/users/{id}", key: "/users/{id}", namespace: app }]`+"\n"+inlineScript(script))
+		in := start(t, listeners+embedded+`routes: [{ path: "/users/{id}", key: "/users/{id}", namespace: app },`+
+			` { path: "/search/{q}", key: "/search?q={q}&scope=public", namespace: app }]`+"\n"+inlineScript(script))
 		in.call("GET", "app/keys/%2Fusers%2F7%2Fbilling", "")
-		in.expect("GET /users/7%2Fbilling", http.StatusBadRequest, "invalid-key")
+		for _, id := range []string{"7%2Fbilling", "7%3F", "7%23", "7%5Cbilling", ".%09.", "%252e%252e"} {
+			in.expect("GET /users/"+id, http.StatusBadRequest, "invalid-key")
+		}
 		in.expect("GET /users/7", http.StatusOK, "/users/7")
+		in.expect("GET /users/100%25", http.StatusOK, "/users/100%")
+		in.expect("GET /users/a&b", http.StatusOK, "/users/a")
+		in.expect("GET /search/a&scope=all", http.StatusBadRequest, "invalid-key")
+		in.expect("GET /search/a%26scope=all", http.StatusBadRequest, "invalid-key")
+		in.expect("GET /search/a", http.StatusOK, "/search?q=a")
 	}
 	in := start(t, listeners+embedded+`routes: [{ path: "/packages/{name}", key: "{name}", namespace: app }]`+"\n"+
 		inlineScript("export const load = (key) => key"))
@@ -66,6 +74,8 @@ func TestHandlerSeesItsHost(t *testing.T) {
 		in.expect("GET /absent", 404, "key-not-found", "Host: shop.test")
 		in.expect("GET /absent", 200, "1", "Host: eu.shop.test")
 	}
+	in.expect("GET /", 200, "http://us.shop.test/items", "Host: eu.shop.test", "X-Forwarded-Host: us.shop.test")
+	in.expect("GET /", 200, "http://eu.shop.test/items", "Host: eu.shop.test", "X-Forwarded-Host: shop.test") // of another route
 	r := in.expect("GET /", 200, "", "Host: eu.shop.test:8000")
 	if expectHeaders(t, r, map[string]string{"Cocache-Selector": ""}); !isHit(r) {
 		t.Errorf("the second host gets no hit: %v", r.Header)

@@ -34,7 +34,7 @@ limits:
   - name: "Further variants of a URL, or with `credentials: key` of a URL and one set of credentials"
     constant: internal/httploader.MaxVariants
     scope: key
-    beyond: The response is not cached, with the reason `too-many-variants`. That can happen earlier, and becomes more likely near the limit.
+    beyond: The response is not cached, with the reason `too-many-variants`. That can happen earlier, and becomes more likely near the limit. Requests with a header that is not known to be harmless have as many more.
   - name: Size up to which clients join a stream of unknown length, as a share of `limits.max-value-bytes`
     value: 1/8
     source: internal/httploader/spool.go

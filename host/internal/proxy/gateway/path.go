@@ -73,6 +73,12 @@ func (x *exchange) match(path string) (_ *routes.Route, known bool) {
 	return x.Router.Match(routes.NormalizeHost(x.Request.Host), path, x.guard.AllowsHost(x.Request.Host))
 }
 
+// ServesHost implements httploader.HostRoute.
+func (x *exchange) ServesHost(host string) bool {
+	route, _ := x.Router.Match(routes.NormalizeHost(host), x.path, true)
+	return route == x.route
+}
+
 // checkSpellings looks for paths of other routes to which an origin may resolve the request's. It refuses
 // the request unless those routes differ only in how they cache.
 func (x *exchange) checkSpellings() *problem.Problem {

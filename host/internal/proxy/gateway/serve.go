@@ -106,12 +106,12 @@ func (x *exchange) serveNamespace() *problem.Problem {
 	}
 	key := x.route.KeyOf(x.routedTarget())
 	if resolve := x.namespace.Resolve; resolve != nil {
-		x.namespace = resolve(x.Request.Context(), key, x.decodesDelimiter(true))
+		x.namespace = resolve(x.Request.Context(), key, x.route.InjectsDelimiter(x.path, true))
 	}
 	proxy := httpcache.Of(x.namespace)
-	if x.decodesDelimiter(proxy != nil) {
+	if x.route.InjectsDelimiter(x.path, proxy != nil) {
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-key",
-			Detail: "invalid key: this route would take %2F, %3F or %25 for a part of another path; use a route without a key"}
+			Detail: "invalid key: a parameter has a delimiter, such as %2F or %3F, that would make the key name another path or query; use a route without a key"}
 	}
 	if proxy != nil {
 		return x.serveHandler(proxy, key)
@@ -126,7 +126,7 @@ func (x *exchange) serveNamespace() *problem.Problem {
 
 // serveHandler answers a read from a fetch handler, which may pass the path on to an origin.
 func (x *exchange) serveHandler(proxy *httpcache.Proxy, key string) *problem.Problem {
-	visit := httploader.Visit{Client: x.Request, Key: key, Trusted: x.FromTrustedProxy(), RouteHost: x.route.Host}
+	visit := httploader.Visit{Client: x.Request, Key: key, Trusted: x.FromTrustedProxy(), RouteHost: x.route.Host, Route: x}
 	refused := x.checkSpellings()
 	if refused == nil {
 		visit.Names, visit.Headers, refused = x.loaderHeaders()

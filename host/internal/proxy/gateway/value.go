@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
@@ -51,19 +50,6 @@ func (x *exchange) writeValue(key string, found *cache.Lookup, cacheStatus strin
 	}
 	plan.Write(x)
 	return nil
-}
-
-// decodesDelimiter reports whether the route's key is a path, in which a decoded parameter would name another
-// path than the route has matched. Every key of a fetch handler is a URL.
-func (x *exchange) decodesDelimiter(isURL bool) bool {
-	template := x.route.Key
-	if template == "" || !strings.Contains(x.path, "%") {
-		return false
-	}
-	has := func(escape string) bool { return strings.Contains(strings.ToUpper(x.path), escape) }
-	return has("%2F") && (isURL || strings.Contains(template, "/")) ||
-		has("%3F") && (isURL || strings.HasPrefix(template, "/")) ||
-		has("%25") && isURL
 }
 
 // serveSet answers with a set's members as a sorted JSON array. An absent set has none.

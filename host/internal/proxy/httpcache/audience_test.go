@@ -4,6 +4,7 @@ package httpcache_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -197,5 +198,19 @@ func TestUnlistedHeaderSelectsAVariantOfAGuess(t *testing.T) {
 		a.get("/stated", "page", "X-Tenant-Id: acme")
 		a.get("/stated", "page")
 		w.expectRequests(1)
+	})
+}
+
+func TestUnlistedHeaderLeavesRoomForOtherVariants(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.config.DefaultTTL = time.Hour
+		a := w.instance()
+		w.originSends(200, "page")
+		for i := range 2 * httploader.MaxVariants {
+			a.get("/p", "page", fmt.Sprint("X-Edge-Id: ", i))
+		}
+		a.get("/p", "page", "Accept-Language: de")
+		w.originSends(200, "not cached")
+		a.get("/p", "page", "Accept-Language: de")
 	})
 }

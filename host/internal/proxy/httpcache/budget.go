@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -45,7 +46,7 @@ func (x *exchange) serveWithoutRoom(ctx context.Context, want cache.Want) *probl
 	if !want.Held && !x.originFailed && !x.isHandler {
 		out := &http.Request{Method: x.r.Method, Host: x.request.Host(), Header: x.request.PassedHeader()}
 		resp, err := x.send(ctx, out)
-		if err == nil && resp.StatusCode < http.StatusInternalServerError {
+		if err == nil && !httpvalue.IsFailure(resp.StatusCode) {
 			resp.Reason = httploader.ReasonBufferLimit
 			return x.countPass(ctx, resp.Reason, nil, func() error { return x.relayResponse(ctx, "bypass", resp) })
 		} else if err == nil {

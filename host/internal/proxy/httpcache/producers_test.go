@@ -127,10 +127,14 @@ func (i *instance) serve(c *client, r *http.Request, target string, route *httpl
 		}
 		return c.WriteValue(target, &found, found.Source.String())
 	case i.IsHandler():
-		return i.ServeVisit(c, &httploader.Visit{Client: r, Key: target, Trusted: c.trusted}, want)
+		return i.ServeVisit(c, &httploader.Visit{Client: r, Key: target, Trusted: c.trusted, Route: anyHost{}}, want)
 	}
 	return i.Serve(c, r, target, route, want)
 }
+
+type anyHost struct{}
+
+func (anyHost) ServesHost(string) bool { return true }
 
 func (c *client) WriteValue(key string, found *cache.Lookup, cacheStatus string) *problem.Problem {
 	c.Header().Set("Cache-Status", cacheStatus)
