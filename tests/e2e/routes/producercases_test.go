@@ -61,7 +61,7 @@ var sharingCases = []producerCase{
 	{rule: "a user's concurrent requests all have the user's credentials", route: "user", holds: func(s *site) bool {
 		return distinct(s.together(sending(200, "Cache-Control: private"), "Authorization: ada"), 200, " for ada") == 4
 	}},
-	{rule: "a cookie reaches the client that it is for", route: "plain", except: loads("a load function's response is a value, which never has a cookie"),
+	{rule: "a cookie reaches the client that it is for", route: "plain", except: code("the cookie may be that of the loader's own session with its origin"),
 		holds: func(s *site) bool {
 			s.originIs(sending(200, "Set-Cookie: id=1"))
 			return s.get("a").Header.Get("Set-Cookie") == "id=1"

@@ -54,6 +54,9 @@ func (x *exchange) answer(ctx context.Context, want cache.Want, m *match, fwd st
 // serveAlone answers a request from a load of its own, whose response may replace the entry that was found.
 func (x *exchange) serveAlone(ctx context.Context, want cache.Want, found *match) *problem.Problem {
 	m, fwd := found.next(), "bypass"
+	if x.isHandler { // each of its calls is a load
+		fwd = "uri-miss"
+	}
 	if found.verdict == httploader.Validate && x.request.IsAnonymous() && !httploader.HasConditions(x.r.Header) && x.hold(found, buffers.Ordinary) {
 		m.validation, fwd = validationOf(found.found), "stale"
 	}

@@ -39,11 +39,6 @@ func (x *exchange) serveOwnValue(ctx context.Context, want cache.Want, m *match,
 		*m = match{} // frees the response's memory
 		return x.serveWithoutRoom(ctx, want)
 	}
-	for _, name := range [...]string{"Set-Cookie", "Set-Cookie2"} {
-		if values := own.Header[name]; values != nil {
-			x.w.Header()[name] = values
-		}
-	}
 	x.countPass(ctx, own.Reason, nil, func() error {
 		x.relayed = &relayed{status: own.StatusCode}
 		refused = x.w.WriteValue(m.key, &m.found, cacheStatus(fwd, own.StatusCode, own.Reason))
