@@ -164,8 +164,6 @@ func unshareable(resp *Response, d directives, f freshness) Reason {
 // staleWindows are how long a response may be served after it has expired (RFC 5861).
 type staleWindows struct{ whileRevalidate, ifError time.Duration }
 
-func (w staleWindows) any() bool { return w.whileRevalidate > 0 || w.ifError > 0 }
-
 // staleWindows returns the windows of a response that was already stale for overdue when it arrived.
 func (l *Loader) staleWindows(d directives, overdue time.Duration) staleWindows {
 	if d.mustRevalidate || d.noCache {

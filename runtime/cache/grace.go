@@ -146,7 +146,7 @@ func (l *load) awaitRevalidation(detached *load) {
 func (l *load) keepsOldEntry() bool {
 	meta := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType)
 	isStorable := meta.Kind == httpvalue.Complete && !l.noStore
-	return httpvalue.IsFailure(meta.Status) && (l.replaces || l.grace.replaces) && !(isStorable && l.grace.unusable)
+	return httpvalue.IsFailure(meta.Status) && (l.replaces || l.grace.replaces) && (!isStorable || !l.grace.unusable)
 }
 
 // fallBack reads L1 again, since the expired value may have been invalidated during the

@@ -3,6 +3,7 @@ package httpcache
 // This file has what differs for a namespace with a fetch handler, whose responses are values and never streams.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -39,12 +40,12 @@ func (x *exchange) serveOwnValue(ctx context.Context, want cache.Want, m *match,
 		*m = match{} // frees the response's memory
 		return x.serveWithoutRoom(ctx, want)
 	}
-	x.countPass(ctx, own.Reason, nil, func() error {
+	failed := x.countPass(ctx, own.Reason, nil, func() error {
 		x.relayed = &relayed{status: own.StatusCode}
 		refused = x.w.WriteValue(m.key, &m.found, cacheStatus(fwd, own.StatusCode, own.Reason))
 		return nil
 	})
-	return refused
+	return cmp.Or(refused, failed)
 }
 
 // lookupOfOwn takes over a response that is not stored.

@@ -82,8 +82,8 @@ func TestInvalidationDuringAPassKeepsItsResponseOut(t *testing.T) {
 				release()
 				w.expect(passing, 200, "old")
 				w.originSends(200, "new", cacheable)
+				a.get("/a", "new") // first, because b may have a marker in memory and would not read Redis
 				b.get("/a", "new")
-				a.get("/a", "new")
 			})
 		})
 	}
