@@ -33,14 +33,6 @@ type ProxyListener struct {
 	TrustUnixSocket bool           // the same for clients on a Unix socket
 }
 
-// LikelyScheme returns http if no client can have used another scheme, and otherwise https.
-func (l *ProxyListener) LikelyScheme() string {
-	if l.TLS.CertFile == "" && len(l.TrustedProxies) == 0 && !l.TrustUnixSocket {
-		return "http"
-	}
-	return "https"
-}
-
 func (l *ProxyListener) value() field.Value {
 	return l.Listener.value("127.0.0.1:8000", true,
 		field.Field{Name: "access-log", Doc: "log a line for every request", Value: field.Switch(&l.AccessLog)},

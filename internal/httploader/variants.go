@@ -144,7 +144,7 @@ func (r *Request) fits(e Entry) bool {
 	if !isEarlier && s.rules != r.route.rules {
 		return false
 	}
-	if s.audience == anonymous && e.MayBeForCredentials() && !r.route.SharePublic {
+	if s.audience == anonymous && httpvalue.MayBeForCredentials(e.Meta) && !r.route.SharePublic {
 		return false
 	}
 	isShared := r.audience == unkeyed && s.audience == anonymous && r.route.sharesWithCredentials(e)

@@ -18,13 +18,13 @@ const (
 )
 
 // IsForEverybody reports whether a reader may get the response without having its request compared with it.
-func (m Meta) IsForEverybody() bool {
-	return m.Kind == Complete && m.Flags&(FlagSelector|FlagValidate|FlagOnlyIfError) == 0 && !m.MayBeForCredentials()
+func IsForEverybody(m Meta) bool {
+	return m.Kind == Complete && m.Flags&(FlagSelector|FlagValidate|FlagOnlyIfError) == 0 && !MayBeForCredentials(m)
 }
 
 // MayBeForCredentials reports whether a request with credentials may have got the response, and has
 // shared it because it is public.
-func (m Meta) MayBeForCredentials() bool { return m.Flags&(FlagPublic|FlagAnonymous) == FlagPublic }
+func MayBeForCredentials(m Meta) bool { return m.Flags&(FlagPublic|FlagAnonymous) == FlagPublic }
 
 // IsServerError reports whether a status is a 5xx.
 func IsServerError(status int) bool { return status >= http.StatusInternalServerError }

@@ -18,7 +18,7 @@ func (c *Cache) suitsKey(key, value, contentType string) bool {
 	case c.suits != nil:
 		return c.suits(key, value)
 	}
-	return httpvalue.MetaOf(value, contentType).IsForEverybody()
+	return httpvalue.IsForEverybody(httpvalue.MetaOf(value, contentType))
 }
 
 // mayGet reports whether a read may return a value. With Options.Suits, the caller of a read judges the
@@ -41,13 +41,13 @@ func (r *read) classify(reading *l1.Reading) l1.Kind {
 func Holds(ctx context.Context, space Space, key string) (held, forEverybody bool) {
 	c := space.view()
 	if local, _, alive := c.l2.Look(key); alive && local.Kind != Unpopulated {
-		return true, local.Marks == nil || httpvalue.MetaOf(local.Value, local.Marks.ContentType).IsForEverybody()
+		return true, local.Marks == nil || httpvalue.IsForEverybody(httpvalue.MetaOf(local.Value, local.Marks.ContentType))
 	}
 	reading, err := c.readVerified(ctx, key, 0)
 	if err != nil || reading.Kind != l1.Hit {
 		return false, false
 	}
-	return true, httpvalue.MetaOf(reading.Entry.Payload, reading.Entry.ContentType).IsForEverybody()
+	return true, httpvalue.IsForEverybody(httpvalue.MetaOf(reading.Entry.Payload, reading.Entry.ContentType))
 }
 
 // Of returns the Cache through which a namespace of any type reads. It is for the service's HTTP cache.

@@ -66,7 +66,7 @@ func (n *Namespace) Entry(ctx context.Context, key string) (found Entry, err err
 	if found.HasValue && httpvalue.IsCodec(e.Codec) {
 		r, err := httpvalue.Parse(e.Payload)
 		isForHost := r.Kind == httpvalue.Complete && r.Flags&httpvalue.FlagOfHandler != 0
-		if err != nil || !r.IsForEverybody() && !isForHost { // it is a marker, or an earlier http loader has left it
+		if err != nil || !httpvalue.IsForEverybody(r.Meta) && !isForHost { // it is a marker, or an earlier http loader has left it
 			return Entry{LoadedAt: found.LoadedAt}, nil
 		}
 		found.Value, found.ContentType, found.Status = r.Body, r.Get("Content-Type"), r.Status

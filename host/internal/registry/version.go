@@ -208,9 +208,17 @@ func (v *Version) handlerOrigin() *httploader.Loader {
 	p := v.config.Policy.WithDefaults()
 	c := httploader.Config{StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, MaxValueBytes: p.Limits.MaxValueBytes}
 	if host := v.config.Loader.RouteHost; host != "" {
-		c.KeyOrigin = v.entry.registry.View().Config.Listen.Proxy.LikelyScheme() + "://" + host
+		c.KeyOrigin = likelyScheme(&v.entry.registry.View().Config.Listen.Proxy) + "://" + host
 	}
 	return httploader.NewHandler(v.source.Loader(), c)
+}
+
+// likelyScheme returns http if no client can have used another scheme, and otherwise https.
+func likelyScheme(l *config.ProxyListener) string {
+	if l.TLS.CertFile == "" && len(l.TrustedProxies) == 0 && !l.TrustUnixSocket {
+		return "http"
+	}
+	return "https"
 }
 
 // lagLimits returns the max-lag of each database that a namespace depends on.
