@@ -29,9 +29,9 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 }
 
 // WriteValue implements httpcache.Client.
-func (x *exchange) WriteValue(key string, found *cache.Lookup, cacheStatus string) *problem.Problem {
-	x.RecordLookup(found, nil)
-	return x.writeValue(key, found, cacheStatus, httploader.Sendable)
+func (x *exchange) WriteValue(key string, found cache.Lookup, cacheStatus string) *problem.Problem {
+	x.RecordLookup(&found, nil)
+	return x.writeValue(key, &found, cacheStatus, httploader.Sendable)
 }
 
 // writeValue answers with the result of a read. allow is that of respond.Value.

@@ -102,7 +102,7 @@ func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *
 	if x.isHandler {
 		unwrap(&m.found, m.entry)
 		x.cache.CountRead(&m.found, nil)
-		return x.w.WriteValue(m.key, &m.found, status)
+		return x.w.WriteValue(m.key, m.found, status)
 	}
 	if m.isOwnLoad() {
 		x.countUnlisted(m.entry)

@@ -125,7 +125,7 @@ func (i *instance) serve(c *client, r *http.Request, target string, route *httpl
 		if err != nil {
 			return problem.OfRead(r.Context(), err, true)
 		}
-		return c.WriteValue(target, &found, found.Source.String())
+		return c.WriteValue(target, found, found.Source.String())
 	case i.IsHandler():
 		return i.ServeVisit(c, &httploader.Visit{Client: r, Key: target, Trusted: c.trusted, Route: anyHost{}}, want)
 	}
@@ -136,9 +136,9 @@ type anyHost struct{}
 
 func (anyHost) ServesHost(string) bool { return true }
 
-func (c *client) WriteValue(key string, found *cache.Lookup, cacheStatus string) *problem.Problem {
+func (c *client) WriteValue(key string, found cache.Lookup, cacheStatus string) *problem.Problem {
 	c.Header().Set("Cache-Status", cacheStatus)
-	respond.Write(c, c.request, respond.Value{Namespace: c.namespace, Key: key, Found: *found, Allow: httploader.Sendable})
+	respond.Write(c, c.request, respond.Value{Namespace: c.namespace, Key: key, Found: found, Allow: httploader.Sendable})
 	return nil
 }
 

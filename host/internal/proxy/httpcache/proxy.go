@@ -127,7 +127,7 @@ type Client interface {
 	// BrokeOff is called if the origin has failed after the response began.
 	BrokeOff()
 	// WriteValue answers with what a fetch handler has returned, like a route to any other loader.
-	WriteValue(key string, found *cache.Lookup, cacheStatus string) *problem.Problem
+	WriteValue(key string, found cache.Lookup, cacheStatus string) *problem.Problem
 	// Detached is called if the request was answered from an entry, and no other goroutine can use it or the Client any more.
 	Detached()
 }
