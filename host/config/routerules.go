@@ -103,7 +103,8 @@ const minPurgeSecret = 16
 
 func purgeSecretValue(o *httploader.Options) field.Value {
 	v := field.SecretText(&o.PurgeSecret).Then(func(r *field.Reader, n *document.Node) {
-		if o.NeedsPurgeSecret = true; o.PurgeSecret != "" && len(o.PurgeSecret) < minPurgeSecret {
+		o.NeedsPurgeSecret = true
+		if o.PurgeSecret != "" && len(o.PurgeSecret) < minPurgeSecret {
 			r.Fail(n, "has %d characters, but needs at least %d", len(o.PurgeSecret), minPurgeSecret)
 		}
 	}).When(o.NeedsPurgeSecret)

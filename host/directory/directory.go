@@ -46,16 +46,16 @@ type Namespace struct {
 	// to read a key, which stays open as long as this one. It opens the loader unless the key is cached, or if mustKnow is set.
 	Resolve func(ctx context.Context, key string, mustKnow bool) *Namespace
 	// ResolveKey is set along with Resolve, and implements WrittenKey.
-	ResolveKey func(ctx context.Context, key string) string
+	ResolveKey func(ctx context.Context, key string) (string, error)
 }
 
 // WrittenKey returns the key under which to write or lease a client's key. They differ only for a URL that the
-// namespace stores in its normal spelling.
-func (n *Namespace) WrittenKey(ctx context.Context, key string) string {
+// namespace stores in its normal spelling. An error is that of an invalidation, and the write must fail with it.
+func (n *Namespace) WrittenKey(ctx context.Context, key string) (string, error) {
 	if n.ResolveKey != nil {
 		return n.ResolveKey(ctx, key)
 	}
-	return httpvalue.StoredKey(n.Invalidator, key)
+	return httpvalue.StoredKey(n.Invalidator, key), nil
 }
 
 // Directory knows the namespaces of the moment; a request asks it once, so a

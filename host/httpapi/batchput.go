@@ -44,7 +44,12 @@ func (c *call) batchPut() *problem.Problem {
 			answers[i] = c.failed(it.key, refused)
 			continue
 		}
-		put.Key = c.space.WrittenKey(c.Request.Context(), put.Key)
+		key, err := c.space.WrittenKey(c.Request.Context(), put.Key)
+		if err != nil {
+			answers[i] = c.written(it.key, err)
+			continue
+		}
+		put.Key = key
 		puts, at = append(puts, put), append(at, i)
 	}
 	for j, err := range c.space.Cache.PutAll(c.writing(), puts) {

@@ -32,11 +32,11 @@ func inCaches(h handler) row {
 }
 
 func withLeases(h handler) handler {
+	h = underWrittenKey(h)
 	return func(c *call) *problem.Problem {
 		if c.space.Leases == nil {
 			return problem.NoRemoteLeases()
 		}
-		c.Key = c.writtenKey()
 		return h(c)
 	}
 }

@@ -78,19 +78,19 @@ func table() map[target.Resource]map[string]operation {
 				condition.IfMatch: {no, no, get, no, no, no},
 			}},
 			http.MethodPut: {name: "put", params: []string{"ttl", "tags"}, does: rows{
-				condition.None:        {(*call).put, no, (*call).putSole, no, no, no},
-				condition.IfNewer:     {no, (*call).putIfNewer, no, (*call).putIfNewer, no, no},
+				condition.None:        {underWrittenKey((*call).put), no, (*call).putSole, no, no, no},
+				condition.IfNewer:     {no, underWrittenKey((*call).putIfNewer), no, (*call).putIfNewer, no, no},
 				condition.IfMatch:     {no, no, (*call).putIfMatch, no, no, no},
 				condition.IfNoneMatch: {no, no, (*call).putIfMatch, no, no, no},
 			}},
 			http.MethodDelete: {name: "delete", kind: account.Invalidation, does: rows{
 				condition.None:    {drop, drop, (*call).delete, no, no, drop},
-				condition.IfNewer: {no, (*call).invalidateIfNewer, no, (*call).deleteIfNewer, no, no},
+				condition.IfNewer: {no, underWrittenKey((*call).invalidateIfNewer), no, (*call).deleteIfNewer, no, no},
 				condition.IfMatch: {no, no, (*call).deleteIfMatch, no, no, no},
 			}},
 		},
 		target.Evict: {http.MethodPost: {name: "evict", kind: account.Invalidation, does: rows{
-			condition.None: {no, (*call).evict, no, no, no, no},
+			condition.None: {no, underWrittenKey((*call).evict), no, no, no, no},
 		}}},
 		target.Purge: {http.MethodPost: {name: "purge", kind: account.Invalidation, does: rows{
 			condition.None: {no, no, no, (*call).purge, no, no},

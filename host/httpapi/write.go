@@ -19,7 +19,17 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
-func (c *call) writtenKey() string { return c.space.WrittenKey(c.Request.Context(), c.Key) }
+// underWrittenKey calls h with the key that the namespace stores for the client's.
+func underWrittenKey(h handler) handler {
+	return func(c *call) *problem.Problem {
+		key, err := c.space.WrittenKey(c.Request.Context(), c.Key)
+		if err != nil {
+			return problem.Of(c.writing(), err)
+		}
+		c.Key = key
+		return h(c)
+	}
+}
 
 // put stores the whole body or nothing, as every PUT does.
 func (c *call) put() *problem.Problem {
@@ -27,7 +37,7 @@ func (c *call) put() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wrote(c.space.Cache.Put(c.writing(), c.writtenKey(), value, options))
+	return c.wrote(c.space.Cache.Put(c.writing(), c.Key, value, options))
 }
 
 func (c *call) putIfNewer() *problem.Problem {
@@ -39,7 +49,7 @@ func (c *call) putIfNewer() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wroteVersion(version, c.space.Sequencer.PutIfNewer(c.writing(), c.writtenKey(), value, version, options))
+	return c.wroteVersion(version, c.space.Sequencer.PutIfNewer(c.writing(), c.Key, value, version, options))
 }
 
 // putSole stores the only copy of a value.
@@ -129,7 +139,7 @@ func (c *call) invalidateIfNewer() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	return c.wroteVersion(version, c.space.VersionedCache.InvalidateIfNewer(c.writing(), c.writtenKey(), version))
+	return c.wroteVersion(version, c.space.VersionedCache.InvalidateIfNewer(c.writing(), c.Key, version))
 }
 
 // delete removes the only copy; that there was none is all right.
@@ -160,7 +170,7 @@ func (c *call) evict() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	return c.wrote(c.space.VersionedCache.Evict(c.writing(), c.writtenKey()))
+	return c.wrote(c.space.VersionedCache.Evict(c.writing(), c.Key))
 }
 
 // purge forgets the version with the value.

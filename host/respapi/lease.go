@@ -35,7 +35,9 @@ func withLeases(h handler) row {
 		if k.space.Leases == nil {
 			return nil, problem.NoRemoteLeases()
 		}
-		k.key = k.writtenKey()
+		if err := k.useWrittenKey(); err != nil {
+			return nil, err
+		}
 		return h(k)
 	}
 	return row{directory.KindCache: checked, directory.KindVersionedCache: checked}

@@ -3,6 +3,7 @@ package respapi
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/problem"
@@ -17,7 +18,10 @@ func (k *call) update(decide func(cache.Current) (cache.Change, error)) error {
 	if k.space.Keyspace == nil {
 		return errWrongType
 	}
-	err := k.space.Keyspace.Update(k.writing(), k.writtenKey(), decide)
+	if err := k.useWrittenKey(); err != nil {
+		return err
+	}
+	err := k.space.Keyspace.Update(k.writing(), k.key, decide)
 	if _, refused := err.(refusal); err == nil || refused {
 		return err
 	}
@@ -231,7 +235,13 @@ func (k *call) valueAt(i int) []byte { return k.args[2*i+1] }
 func (k *call) putAllInCache(p part) []outcome {
 	puts := make([]cache.Put, len(p.keys))
 	for i, key := range p.keys {
-		puts[i] = cache.Put{Key: p.space.WrittenKey(k.ctx, key), Value: k.valueAt(p.at[i])}
+		written, err := p.space.WrittenKey(k.ctx, key)
+		if err != nil {
+			var failed outcome
+			failed.Err = k.fault(p.space, err)
+			return slices.Repeat([]outcome{failed}, len(puts))
+		}
+		puts[i] = cache.Put{Key: written, Value: k.valueAt(p.at[i])}
 	}
 	all := make([]outcome, len(puts))
 	for i, err := range p.space.Cache.PutAll(k.writing(), puts) {

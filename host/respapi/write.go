@@ -26,7 +26,10 @@ func (k *call) put(value []byte, ttl time.Duration, m store.Match) (done bool, e
 	o := cache.PutOptions{TTL: ttl}
 	switch {
 	case k.space.Cache != nil:
-		err = k.space.Cache.Put(k.writing(), k.writtenKey(), value, o)
+		if err := k.useWrittenKey(); err != nil {
+			return false, err
+		}
+		err = k.space.Cache.Put(k.writing(), k.key, value, o)
 	case k.space.Store == nil: // a view
 		return false, errWrongType
 	case m.Absent || m.Exists:
@@ -43,7 +46,15 @@ func (k *call) put(value []byte, ttl time.Duration, m store.Match) (done bool, e
 	return true, nil
 }
 
-func (k *call) writtenKey() string { return k.space.WrittenKey(k.ctx, k.key) }
+// useWrittenKey replaces the client's key with the one that the namespace stores for it.
+func (k *call) useWrittenKey() error {
+	key, err := k.space.WrittenKey(k.ctx, k.key)
+	if err != nil {
+		return k.fault(k.space, err)
+	}
+	k.key = key
+	return nil
+}
 
 func (k *call) setEX() (reply, error) { return k.setFor(timeFormats["EX"]) }
 func (k *call) setPX() (reply, error) { return k.setFor(timeFormats["PX"]) }

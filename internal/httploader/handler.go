@@ -77,7 +77,8 @@ func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerRes
 	asked := caller.Request{Origin: r.site.scheme + r.site.host, Target: r.handlerTarget(), HostIsNamed: r.site.isNamed}
 	ctx = caller.With(ctx, &caller.Caller{Headers: r.site.headers, Request: asked})
 	ctx = context.WithValue(ctx, fillKey{}, nil) // the handler may read the same key in another namespace
-	req.Key, req.Previous, req.PreviousContentType = r.Key(), "", ""
+	req.Key = r.Key()
+	req.Previous, req.PreviousContentType = "", ""
 	result, err := d.handler.Load(ctx, req)
 	value := unsafe.String(unsafe.SliceData(result.Value), len(result.Value))
 	if err != nil || httpvalue.MetaOf(value, result.ContentType).Flags != httpvalue.FlagOfHandler {
@@ -98,7 +99,8 @@ func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerRes
 func (d *load) planOfHandler(resp *handlerResponse, options *loader.Result) storagePlan {
 	plan := d.plan(resp.Response)
 	tags, _ := tagsOf(resp.Header) // if they are malformed, only such a TTL stores the response
-	if options.Tags = append(options.Tags, tags...); len(options.Tags) > 1 {
+	options.Tags = append(options.Tags, tags...)
+	if len(options.Tags) > 1 {
 		options.Tags = asSet(options.Tags)
 	}
 	meta := httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge, Flags: flagIdentified}
@@ -132,14 +134,16 @@ func (d *load) runHandler(ctx context.Context, req loader.Request) (loader.Resul
 	}
 	plan := d.planOfHandler(resp, &result)
 	if plan.reason == Cacheable {
-		if result.Value, err = d.encodeForSite(resp, plan.meta); err != nil || int64(len(result.Value)) <= d.config.MaxValueBytes {
+		result.Value, err = d.encodeForSite(resp, plan.meta)
+		if err != nil || int64(len(result.Value)) <= d.config.MaxValueBytes {
 			return result, err
 		}
 		plan.reason = ReasonTooLarge
 	}
 	delete(resp.Header, selectorHeader)
 	resp.Reason = plan.reason
-	if resp.Value, err = resp.encode(httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge}); err != nil {
+	resp.Value, err = resp.encode(httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge})
+	if err != nil {
 		return loader.Result{}, err
 	}
 	marker, err := d.marker(resp.Response, plan.reason, 0)

@@ -112,7 +112,8 @@ func (l *Loader) requestTo(s site, key string) (Request, bool) {
 		return r, !isChangedByParsing(r.handlerTarget())
 	}
 	r.asked = strings.ReplaceAll(urlnorm.Sendable(key), " ", "%20")
-	if r.urlForms = plainRoute.identify(r.asked); r.credential != noCredential {
+	r.urlForms = plainRoute.identify(r.asked)
+	if r.credential != noCredential {
 		r.audience = unkeyed
 	}
 	return r, !isChangedByParsing(key)

@@ -50,7 +50,8 @@ func (l *load) claimMarker(ctx context.Context) {
 		l.noStore = true
 		return
 	}
-	if l.noStore = !l.takeMarkerToken(ctx); l.noStore {
+	l.noStore = !l.takeMarkerToken(ctx)
+	if l.noStore {
 		l.l2.Drop(l.key, l.stamp) // the marker is gone, or another load is replacing it
 	}
 }

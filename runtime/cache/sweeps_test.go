@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -204,19 +205,21 @@ func TestDirtyNamespaceDoesNotWaitForItsScan(t *testing.T) {
 func TestOnlyTheWholeNamespaceEndsABackoff(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, b := w.instance(withPrefixes), w.instance(withPrefixes)
-		w.source.fail("k", &loader.Error{Kind: loader.Retry, After: time.Minute})
+		key := cache.KeyApartFrom(a.Cache, invalidation.RecordFrameKey,
+			invalidation.KeyPrefix("p/").FrameKey(), invalidation.KeyPrefix("q/").FrameKey())
+		w.source.fail(key, &loader.Error{Kind: loader.Retry, After: time.Minute})
 		wantLoads := func(want int) {
 			w.t.Helper()
 			synctest.Wait()
-			if _, err := a.Get(ctx, "k"); err == nil || w.source.count("k") != want {
-				w.t.Errorf("%d loads, %v; want %d", w.source.count("k"), err, want)
+			if _, err := a.Get(ctx, key); err == nil || w.source.count(key) != want {
+				w.t.Errorf("%d loads, %v; want %d", w.source.count(key), err, want)
 			}
 		}
 		wantLoads(1)
 		a.invalidatePrefix(w.t, "p/")
 		b.invalidatePrefix(w.t, "q/")
 		wantLoads(1)
-		succeed(w.t, b.Invalidate(ctx, "k"))
+		succeed(w.t, b.Invalidate(ctx, key))
 		b.invalidatePrefix(w.t, "p/") // which must not hide the invalidation of the key
 		wantLoads(2)
 		succeed(w.t, b.InvalidateNamespace(ctx).Err)

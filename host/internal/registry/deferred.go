@@ -83,15 +83,17 @@ func (v *Version) resolveRead(ctx context.Context, key string, mustKnow, mayLoad
 }
 
 // resolveKey implements directory.Namespace.ResolveKey. Only a URL in another spelling needs an open loader.
-func (v *Version) resolveKey(ctx context.Context, key string) string {
+func (v *Version) resolveKey(ctx context.Context, key string) (string, error) {
 	if httploader.IsNormalKey(key) {
-		return key
+		return key, nil
 	}
 	ns := v.resolve(ctx, key, true)
 	if ns == &v.api && (v.source.Deferred() || !v.fitsLoader()) { // it does not open here, but may run on another instance
-		ns.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})
+		if err := ns.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})[0].Err; err != nil {
+			return "", err
+		}
 	}
-	return httpvalue.StoredKey(ns.Invalidator, key)
+	return httpvalue.StoredKey(ns.Invalidator, key), nil
 }
 
 // offerOpening lets reads open a loader that was deferred when the version was built.

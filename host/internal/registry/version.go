@@ -145,7 +145,8 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	deferred := v.source.Deferred() // in this order, because the loader may be opening
 	v.batches = v.source.TakesBatches()
 	origin, source := v.source.HTTP(), v.source.Loader()
-	if v.handles = v.source.IsHandler(); v.handles {
+	v.handles = v.source.IsHandler()
+	if v.handles {
 		origin = v.handlerOrigin()
 		source = origin
 	}

@@ -27,7 +27,8 @@ func (r *run) respond(response goja.Value, options loader.Result, ofHandler bool
 	}
 	answer := &returned.Response
 	if returned.Held != nil && answer.Header["Content-Encoding"] != nil { // only the body shows whether it has that coding
-		if answer.Body, err = returned.Held.Load(); err != nil {
+		answer.Body, err = returned.Held.Load()
+		if err != nil {
 			return loader.Outcome{Err: err}
 		}
 		returned.Held = nil

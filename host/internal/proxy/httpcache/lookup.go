@@ -87,7 +87,8 @@ func (p *Proxy) readAlone(ctx context.Context, r *httploader.Request, m *match) 
 		err = p.read(ctx, r, cache.Want{}, m)
 	}
 	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-	if m.verdict = httploader.Usable; m.entry.Kind != httpvalue.Complete && !p.isHandler {
+	m.verdict = httploader.Usable
+	if m.entry.Kind != httpvalue.Complete && !p.isHandler {
 		m.verdict = httploader.Pass
 	}
 	return err

@@ -92,7 +92,9 @@ func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cac
 			o.LoadFailed(ctx, key, err)
 		}}
 	p.isHandler = httploader.IsHandler(l)
-	ns.Reader, ns.Invalidator, ns.Prefixes = p, p, p
+	ns.Reader = p
+	ns.Invalidator = p
+	ns.Prefixes = p
 	if ns.Cache != nil { // a handler's namespace may be a versioned cache
 		ns.Cache = p
 	}
