@@ -64,7 +64,7 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 		fill.Depend(ctx)
 	}
 	var previous *Entry
-	if e, ok := EntryOf(req.Previous, req.PreviousContentType); ok && e.Kind == httpvalue.Complete && fill.request.fits(e) {
+	if e, ok := EntryOf(req.Previous, req.PreviousContentType); ok && e.Kind == httpvalue.Complete && fill.request.fits(e, e.selector()) {
 		previous = new(e)
 	}
 	result, err := d.run(ctx, previous)

@@ -49,14 +49,14 @@ type HostRoute interface {
 	ServesHost(host string) bool
 }
 
-// The errors of HandlerRequest.
+// The errors of DescribeVisit.
 var (
 	ErrInvalidKey  = errors.New(handlerKeySyntax)
 	ErrInvalidHost = errors.New("the host must be a name or an address, with an optional port")
 )
 
-// HandlerRequest describes a visit to the handler of l.
-func HandlerRequest(l *Loader, v *Visit) (Request, error) {
+// DescribeVisit makes the zero r a visit to the handler of l. Returning a Request would slow down hits.
+func DescribeVisit(r *Request, l *Loader, v *Visit) error {
 	s := site{scheme: "http://", host: cmp.Or(v.Client.Host, "localhost"), names: v.Names, headers: v.Headers}
 	if v.Client.TLS != nil {
 		s.scheme = "https://"
@@ -73,13 +73,13 @@ func HandlerRequest(l *Loader, v *Visit) (Request, error) {
 	s.host = NormalHost(s.host)
 	s.isNamed = s.host == v.RouteHost
 	if s.host == "" || strings.ContainsFunc(s.host, isNotInHost) {
-		return Request{}, ErrInvalidHost
+		return ErrInvalidHost
 	}
-	r, ok := l.requestTo(s, v.Key)
-	if !ok {
-		return Request{}, ErrInvalidKey
+	r.site = s
+	if !r.setKey(l, v.Key) {
+		return ErrInvalidKey
 	}
-	return r, nil
+	return nil
 }
 
 func firstMember(h http.Header, name string) string {
@@ -104,19 +104,33 @@ func siteAt(origin string) site {
 // noHeaders keeps Request.Header from looking for a client. Nothing changes it.
 var noHeaders = http.Header{}
 
-// requestTo takes a key with a leading slash as a path and query, and any other as the text of a path.
-func (l *Loader) requestTo(s site, key string) (Request, bool) {
-	r := Request{loader: l, route: plainRoute, site: s, header: noHeaders, located: true, asked: key}
+func (l *Loader) requestTo(s site, key string) (r Request, ok bool) {
+	r.site = s
+	ok = r.setKey(l, key)
+	return r, ok
+}
+
+// setKey completes a request that has only its site, and reports whether the key is valid. A key with a
+// leading slash is a path and query, and any other is the text of a path.
+func (r *Request) setKey(l *Loader, key string) bool {
+	r.loader = l
+	r.route = plainRoute
+	r.header = noHeaders
+	r.located = true
+	r.asked = key
 	if !strings.HasPrefix(key, "/") {
 		r.urlForms = urlForms{target: key, normal: key}
-		return r, !isChangedByParsing(r.handlerTarget())
+		return !isChangedByParsing(r.handlerTarget())
 	}
-	r.asked = strings.ReplaceAll(urlnorm.Sendable(key), " ", "%20")
+	isPlain := urlnorm.IsPlain(key) && !strings.Contains(key, "#")
+	if !isPlain {
+		r.asked = strings.ReplaceAll(urlnorm.Sendable(key), " ", "%20")
+	}
 	r.urlForms = plainRoute.identify(r.asked)
 	if r.credential != noCredential {
 		r.audience = unkeyed
 	}
-	return r, !isChangedByParsing(key)
+	return isPlain || !isChangedByParsing(key)
 }
 
 // StandInURL returns the URL of a handler's request for a key, if no host is known.

@@ -15,7 +15,8 @@ func FuzzHandlerRequest(f *testing.F) {
 	f.Add("/", "a;b")
 	l := NewHandler(nil, Config{})
 	f.Fuzz(func(t *testing.T, key, host string) {
-		r, err := HandlerRequest(l, &Visit{Client: &http.Request{Host: host}, Key: key})
+		var r Request
+		err := DescribeVisit(&r, l, &Visit{Client: &http.Request{Host: host}, Key: key})
 		if err != nil {
 			return
 		}

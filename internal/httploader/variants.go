@@ -63,7 +63,7 @@ func (r *Request) Judge(e Entry) Verdict {
 		return Pass
 	case IsForOtherRequest(e, r):
 		return Pass
-	case !r.fits(e):
+	case !r.fits(e, s):
 		return Mismatch
 	case e.Flags&httpvalue.FlagValidate != 0:
 		return Validate
@@ -129,15 +129,15 @@ func NextKey(r *Request, e Entry, mismatches int) (string, *caller.Caller) {
 	return who.EntryKey, who
 }
 
-// fits reports whether the origin would have given this request the response in e.
-func (r *Request) fits(e Entry) bool {
+// fits reports whether the origin would have given this request the response in e, whose selector is s.
+func (r *Request) fits(e Entry, s selector) bool {
 	if e.Status == 0 { // a value that a client has put
 		return r.audience == anonymous
 	}
 	if r.site.host != "" && e.Flags == 0 { // code that saw no host has made it, for the URL as the key spells it
 		return r.audience == anonymous && !r.isRespelled()
 	}
-	s, isEarlier := e.selector(), e.Flags&flagIdentified == 0
+	isEarlier := e.Flags&flagIdentified == 0
 	if isEarlier && !r.trustsEarlier(e) {
 		return false
 	}

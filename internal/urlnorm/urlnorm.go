@@ -35,7 +35,7 @@ var classes = func() (all [256]class) {
 
 // Target returns the normal form of a path and query. It allocates only if that differs.
 func Target(target string) string {
-	if isPlain(target) {
+	if IsPlain(target) {
 		return target
 	}
 	path, _, _ := strings.Cut(target, "?")
@@ -54,7 +54,8 @@ func Prefix(prefix string) string {
 	return Target(prefix[:last]) + respell(prefix[last:], reserved)
 }
 
-func isPlain(target string) bool {
+// IsPlain reports whether a target has no escape, no byte that needs one, and no segment that starts with a dot.
+func IsPlain(target string) bool {
 	for i := range len(target) {
 		if c := target[i]; classes[c] == unsafe || c == '.' && i > 0 && target[i-1] == '/' {
 			return false

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -106,6 +107,7 @@ type Fetcher struct {
 	counts      fetchCounts
 
 	handlerOrigin string
+	lastOwn       atomic.Pointer[parsedOrigin] // see ownHostOf
 }
 
 // NewFetcher checks the configuration. Close the Fetcher to let go of its
@@ -315,7 +317,7 @@ func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secret
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	h, err := b.f.firstHop(r, ownHostOf(caller.RequestOf(ctx)))
+	h, err := b.f.firstHop(r, b.f.ownHostOf(caller.RequestOf(ctx)))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -18,15 +18,24 @@ type ownHost struct {
 	isNamed bool // see caller.Request.HostIsNamed
 }
 
-func ownHostOf(asked caller.Request) ownHost {
+// parsedOrigin is an origin with its host as a handler sees it.
+type parsedOrigin struct{ origin, host string }
+
+// ownHostOf remembers the last origin, because parsing it would add a few percent to a miss.
+func (f *Fetcher) ownHostOf(asked caller.Request) ownHost {
 	if asked.Origin == "" {
 		return ownHost{}
 	}
-	u, err := weburl.Parse(asked.Origin, nil) // to spell it as the handler has seen it
-	if err != nil {
-		return ownHost{}
+	last := f.lastOwn.Load()
+	if last == nil || last.origin != asked.Origin {
+		u, err := weburl.Parse(asked.Origin, nil)
+		if err != nil {
+			return ownHost{}
+		}
+		last = &parsedOrigin{asked.Origin, u.Host()}
+		f.lastOwn.Store(last)
 	}
-	return ownHost{host: u.Host(), isNamed: asked.HostIsNamed}
+	return ownHost{host: last.host, isNamed: asked.HostIsNamed}
 }
 
 // reroute returns the URL to request in place of u.

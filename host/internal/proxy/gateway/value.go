@@ -36,19 +36,25 @@ func (x *exchange) WriteValue(key string, found cache.Lookup, cacheStatus string
 
 // writeValue answers with the result of a read. allow is that of respond.Value.
 func (x *exchange) writeValue(key string, found *cache.Lookup, cacheStatus string, allow func(string) bool) *problem.Problem {
-	x.setHeader("Cache-Status", cacheStatus)
 	if found.Kind != cache.Value {
+		x.setHeader("Cache-Status", cacheStatus)
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	}
 	var plan respond.Plan
 	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: *found, Allow: allow})
-	if plan.Stored.Get("Cache-Control") == "" {
+	if !plan.HasCacheControl() {
 		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
 	}
 	if found.ContentType != httpvalue.ContentType { // a loader's response has the headers that it chose
 		x.setHeader("X-Content-Type-Options", "nosniff")
 	}
-	plan.Write(x)
+	plan.SetFields(x)
+	if stored := x.Header()["Cache-Status"]; stored != nil {
+		x.Header()["Cache-Status"] = append(stored, cacheStatus)
+	} else {
+		x.setHeader("Cache-Status", cacheStatus)
+	}
+	plan.Send(x)
 	return nil
 }
 

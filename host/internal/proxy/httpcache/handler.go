@@ -19,16 +19,17 @@ func (p *Proxy) IsHandler() bool { return p.isHandler }
 
 // ServeVisit is Serve for a GET or HEAD request to a fetch handler.
 func (p *Proxy) ServeVisit(w Client, v *httploader.Visit, want cache.Want) *problem.Problem {
-	request, err := httploader.HandlerRequest(p.loader, v)
-	switch {
+	x, _ := exchanges.Get().(*exchange)
+	x.Proxy = p
+	x.w = w
+	x.r = v.Client
+	defer x.recycle()
+	switch err := httploader.DescribeVisit(&x.request, p.loader, v); {
 	case errors.Is(err, httploader.ErrInvalidKey):
 		return problemOf(v.Client.Context(), &cache.InvalidError{What: "key", Text: err.Error()})
 	case err != nil:
 		return problem.InvalidRequest(err.Error())
 	}
-	x, _ := exchanges.Get().(*exchange)
-	*x = exchange{Proxy: p, w: w, r: v.Client, request: request}
-	defer x.recycle()
 	return x.serveCached(v.Client.Context(), want)
 }
 

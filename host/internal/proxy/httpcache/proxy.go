@@ -170,7 +170,7 @@ func (x *exchange) recycle() {
 	}
 }
 
-// exchanges are those of detached requests.
+// exchanges are those of detached requests. They are zero.
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
 func (x *exchange) serve(o *httploader.Route, want cache.Want) *problem.Problem {

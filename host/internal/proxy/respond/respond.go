@@ -66,6 +66,7 @@ type summary struct {
 	fixedCoding              bool // the body has a coding already, or must not get one
 	variesByCoding           bool
 	typed                    bool
+	hasCacheControl          bool
 }
 
 func summarize(r httpvalue.Response) (s summary) {
@@ -85,6 +86,7 @@ func summarize(r httpvalue.Response) (s summary) {
 		case "Vary":
 			s.variesByCoding = s.variesByCoding || variesByCoding(value)
 		case "Cache-Control":
+			s.hasCacheControl = s.hasCacheControl || value != ""
 			s.fixedCoding = s.fixedCoding || httpfield.HasDirective("no-transform", value)
 		}
 	}
@@ -119,8 +121,17 @@ func (p *Plan) Refused() bool {
 	return p.Status != p.Stored.Status && p.Status >= http.StatusBadRequest
 }
 
+// HasCacheControl reports whether the stored response has that field.
+func (p *Plan) HasCacheControl() bool { return p.fields.hasCacheControl }
+
 // Write sends the response.
 func (p *Plan) Write(w http.ResponseWriter) {
+	p.SetFields(w)
+	p.Send(w)
+}
+
+// SetFields is the first half of Write. It is fastest while w has no headers.
+func (p *Plan) SetFields(w http.ResponseWriter) {
 	h := headerWriter{header: w.Header()}
 	if p.Status < http.StatusMultipleChoices && p.Stored.IsSendable() {
 		h.direct = httpfield.WriterOf(w)
@@ -140,12 +151,19 @@ func (p *Plan) Write(w http.ResponseWriter) {
 	if p.contentRange != "" {
 		h.replace("Content-Range", p.contentRange)
 	}
-	hasBody := p.Status != http.StatusNotModified && p.Status != http.StatusNoContent
-	if hasBody {
+	if p.hasBody() {
 		h.replace("Content-Length", strconv.Itoa(len(p.body)))
 	}
+}
+
+func (p *Plan) hasBody() bool {
+	return p.Status != http.StatusNotModified && p.Status != http.StatusNoContent
+}
+
+// Send is the second half of Write.
+func (p *Plan) Send(w http.ResponseWriter) {
 	w.WriteHeader(p.Status)
-	if hasBody && !p.isHead {
+	if p.hasBody() && !p.isHead {
 		// Write only reads its argument. WriteString would make net/http copy the value and
 		// send it in pieces of 4 KiB. After a failure the server closes the connection.
 		_, _ = w.Write(unsafe.Slice(unsafe.StringData(p.body), len(p.body)))
