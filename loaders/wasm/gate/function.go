@@ -19,6 +19,8 @@ type function struct {
 	begin    int    // of code in the function as it is written
 	lines    []sourceLine
 	meter
+
+	hasScratch bool // it needs scratchLocals
 }
 
 // block is an open block of the guest.
@@ -137,6 +139,16 @@ func (f *function) instruction(i *instruction) {
 	case opMemoryInit, opTableInit, opTableCopy, opTableGrow, opTableFill:
 		f.code.with(opCall, f.m.own(helpBulk))
 		f.code.add(i)
+	case opI32RemS:
+		f.remainder(i32Ops, opI32DivS)
+	case opI32RemU:
+		f.remainder(i32Ops, opI32DivU)
+	case opI64RemS:
+		f.remainder(i64Ops, opI64DivS)
+	case opI64RemU:
+		f.remainder(i64Ops, opI64DivU)
+	case opI32Const:
+		f.constant32(i)
 	default:
 		f.code.add(i)
 	}

@@ -147,8 +147,12 @@ func (f *function) frame() int64 {
 func (f *function) metered() []byte {
 	f.writeCharges()
 	entry := f.charges[0].amount
-	out := code(binary.AppendUvarint(nil, uint64(f.groups)+1))
-	out = append(append(out, f.declared...), 1, typeI32)
+	own := []byte{1, typeI32} // the counter
+	if f.hasScratch {
+		own = append(own, scratchLocals...)
+	}
+	out := code(binary.AppendUvarint(nil, uint64(f.groups+len(own)/2))) // each group is a count and a type
+	out = append(append(out, f.declared...), own...)
 	if f.callCount > 0 || f.counts || entry > smallBody {
 		f.enter(&out, entry)
 	}

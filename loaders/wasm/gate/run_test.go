@@ -42,8 +42,12 @@ var i32Type = []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI
 // newRuntime has the gate's host module and what AssemblyScript imports.
 func newRuntime(t testing.TB, c wazero.RuntimeConfig, h *host) wazero.Runtime {
 	t.Helper()
+	return withHost(t, wazero.NewRuntimeWithConfig(context.Background(), c.WithMemoryLimitPages(1024)), h)
+}
+
+func withHost(t testing.TB, r wazero.Runtime, h *host) wazero.Runtime {
+	t.Helper()
 	ctx := context.Background()
-	r := wazero.NewRuntimeWithConfig(ctx, c.WithMemoryLimitPages(1024))
 	t.Cleanup(func() { _ = r.Close(ctx) })
 	_, err := r.NewHostModuleBuilder(HostModule).NewFunctionBuilder().
 		WithGoModuleFunction(h, i32Type[:2], i32Type[:1]).Export(Pause).Instantiate(ctx)
