@@ -10,6 +10,12 @@ type Account struct {
 
 	total     time.Duration
 	processes map[*Process]struct{}
+	backlog   backlog
+
+	// See priority.go.
+	usualCost time.Duration
+	turns     uint64
+	lastTurn  uint64 // a serial number
 }
 
 // AccountOptions describe a loader.

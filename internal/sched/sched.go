@@ -7,13 +7,14 @@
 // The scheduler keeps four rules:
 //
 //  1. On a saturated instance, a tenant waits while a tenant with less usage is running.
-//  2. At most one long computation runs per CPU. They take turns, least usage first.
+//  2. At most one long computation runs per CPU. Tenants take turns, least usage first, and
+//     a loader's oldest one goes first (priority.go).
 //  3. A tenant that has exceeded its cap waits.
 //  4. Beside another tenant, the requests and long computations of a heavy one start in turns (turns.go).
 //     Invalidations never wait.
 //
 // Any task can wait before it starts. A long computation can also wait later, if it calls
-// [Task.Yield] or runs in a [Process] of its own.
+// [Task.Yield] or runs in a [Process] of its own. A load that would wait for too long is refused (backlog.go).
 //
 // The methods of a nil Scheduler, Account, Task or Process do nothing.
 package sched
@@ -53,6 +54,7 @@ type Scheduler struct {
 	processes map[*Process]struct{} // with runnable tasks
 	running   [jobKinds]int
 	ticking   bool
+	serial    uint64 // orders tasks and turns
 
 	lastStarter *tenant
 	contended   time.Time // when a task last followed that of another tenant
@@ -165,6 +167,9 @@ func (s *Scheduler) dispatch() {
 		if next.task != nil {
 			next.task.setRunnable(true)
 		}
+		if next.kind == longInService {
+			next.account.noteTurn()
+		}
 	}
 }
 
@@ -179,7 +184,7 @@ func (s *Scheduler) usageLimit(now time.Time) float64 {
 	return least + float64(tolerance)
 }
 
-// nextOf returns the oldest waiting job of a tenant that may run, or nil.
+// nextOf returns the waiting job of a tenant that runs next, or nil if none may.
 func (s *Scheduler) nextOf(t *tenant, now time.Time, limit float64) *job {
 	if t.overCap(now, 0) {
 		return nil
@@ -198,6 +203,9 @@ func (s *Scheduler) nextOf(t *tenant, now time.Time, limit float64) *job {
 		longInService: freeCPU && s.running[longInService] < max(s.cpus-1, 1),
 	}
 	for _, j := range t.queue {
+		if allowed[j.kind] && j.kind == longInService {
+			return t.nextTurn()
+		}
 		if allowed[j.kind] {
 			return j
 		}

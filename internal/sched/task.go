@@ -15,6 +15,9 @@ type Task struct {
 	job     job             // idle once the task is in a process
 	process *Process        // nil unless RunIn was called
 	ctx     context.Context // of RunIn
+	load    *load           // nil outside of Run
+	serial  uint64
+	used    time.Duration // by Charge
 
 	blocks    int
 	computing bool
@@ -34,6 +37,9 @@ func (a *Account) Start(ctx context.Context, requests []loader.Request) (*Task, 
 	}
 	t := &Task{}
 	t.job = job{account: a, task: t}
+	if l, _ := ctx.Value(loadKey{}).(*load); l != nil && l.account == a {
+		t.load = l
+	}
 	cost, err := t.admit(ctx, requests)
 	if err != nil {
 		return nil, err
@@ -56,6 +62,10 @@ func (t *Task) admit(ctx context.Context, requests []loader.Request) (time.Durat
 		s.contended = time.Now()
 	}
 	s.lastStarter = a.tenant
+	t.serial = s.nextSerial()
+	if t.load != nil {
+		t.load.task = t
+	}
 	if granted := t.request(short); granted != nil {
 		maxWait, errBusy := a.opts.MaxWait, a.opts.ErrBusy
 		if len(requests) == 1 && requests[0].MaxWait > 0 {
@@ -113,7 +123,14 @@ func (t *Task) Yield(ctx context.Context) error {
 		return ctx.Err()
 	}
 	t.setShort(false)
-	if granted := t.request(longInService); granted != nil && !t.await(ctx, granted) {
+	granted := t.request(longInService)
+	if granted == nil {
+		return nil
+	}
+	if t.load != nil && time.Now().After(t.load.deadline) { // no review comes while no load completes
+		t.load.refuse(loader.ErrNotStarted)
+	}
+	if !t.await(ctx, granted) {
 		return ctx.Err()
 	}
 	return nil
@@ -166,6 +183,7 @@ func (t *Task) Charge(cpu time.Duration) {
 	a.scheduler.mu.Lock()
 	defer a.scheduler.mu.Unlock()
 	a.charge(cpu)
+	t.used += cpu
 	if t.estimated > 0 {
 		a.tenant.charge(-t.estimated)
 		t.estimated = 0

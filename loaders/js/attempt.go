@@ -57,9 +57,14 @@ type attempt struct {
 // operation is Inspect or Run.
 type operation func(context.Context, instance, *host, guest.Call) error
 
-// execute runs a call until it has an outcome of its own. Each attempt gets the full limits,
-// less the moveTime.
+// execute runs a call, unless the calls ahead of it would take too long.
 func (l *single) execute(ctx context.Context, c guest.Call, op operation) error {
+	return l.spec.CPU.Run(ctx, c.Requests, l.spec.Timeout, func(ctx context.Context) error { return l.runAttempts(ctx, c, op) })
+}
+
+// runAttempts runs a call until it has an outcome of its own. Each attempt gets the full limits,
+// less the moveTime.
+func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) error {
 	if err := l.gate.enter(ctx); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package wasm
 
 import (
 	"context"
+	"slices"
 
 	"github.com/tetratelabs/wazero/api"
 
@@ -9,10 +10,6 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
 )
-
-// maxCalls is how many calls an instance serves. A guest that loses a little
-// memory with each starts anew before it runs out.
-const maxCalls = 100_000
 
 // dialect is how an instance is spoken to: in frames, as an Extism plug-in, or as
 // a WASI command.
@@ -31,20 +28,19 @@ type instance struct {
 	memory *memory
 	fuel   api.MutableGlobal
 
-	calls int
 	stack int32  // the stack allowance, which grows up to maxStack
 	begun uint32 // the size of the memory when it had started
-	limit uint32 // the size at which it counts as grown
 	image *image // for Reset, when there can be one
+	// growths are what the last three calls that enlarged the memory have added to it.
+	growths [3]uint32
+	grew    bool // in the last call
 }
 
-func newInstance(d dialect, mod api.Module, mem *memory, spec *Spec) *instance {
+func newInstance(d dialect, mod api.Module, mem *memory) *instance {
 	d.bind(mod)
 	// A start section had the gate's room, which is that of the default.
 	mutable(mod, gate.StackGlobal).Set(api.EncodeI32(initialStack))
-	return &instance{
-		dialect: d, module: mod, memory: mem, stack: initialStack, fuel: mutable(mod, gate.FuelGlobal), limit: uint32(min(spec.MaxMemory/2, 1<<31)),
-	}
+	return &instance{dialect: d, module: mod, memory: mem, stack: initialStack, fuel: mutable(mod, gate.FuelGlobal)}
 }
 
 // mutable is a global that the gate exports.
@@ -58,11 +54,11 @@ func (i *instance) started(c *call) {
 	i.begun = i.module.Memory().Size()
 }
 
-// worn says that an instance has served long enough, or keeps so much of what it
-// did that the next call might not find room.
-func (i *instance) worn() bool {
-	size := i.module.Memory().Size()
-	return i.calls >= maxCalls || size > i.begun && size > i.limit
+// isLeaking reports whether the memory keeps growing, and would reach its limit within two more such steps.
+// A table that is built once is no such step, however large it is.
+func (i *instance) isLeaking() bool {
+	step := uint64(slices.Min(i.growths[:]))
+	return i.grew && i.memory.size+2*step > i.memory.limit
 }
 
 func (i *instance) close() {
@@ -72,11 +68,15 @@ func (i *instance) close() {
 
 // run makes one call under the fuel that the call has; see dialect.
 func (i *instance) run(c *call, kind abi.Kind, reqs []loader.Request) ([]loader.Outcome, error) {
-	i.calls++
+	before := i.memory.size
 	c.memory = i.memory
 	i.memory.refused = false
 	i.fuel.Set(api.EncodeI32(c.Ration()))
 	out, err := i.dialect.call(c, i.module.Memory(), kind, reqs)
 	c.Settle(api.DecodeI32(i.fuel.Get()))
+	i.grew = i.memory.size > before
+	if i.grew {
+		i.growths = [...]uint32{uint32(i.memory.size - before), i.growths[0], i.growths[1]}
+	}
 	return out, err
 }

@@ -33,6 +33,7 @@ type single struct {
 
 	reruns       atomic.Uint64
 	rerunWarning notice.Notice
+	replacements [discardCauses]notice.Notice
 }
 
 // batch is a module that loads several keys a call as well.
@@ -84,7 +85,15 @@ func (l *single) Close() error {
 }
 
 // run makes one call of the guest: reqs go in, as many outcomes come out.
-func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) ([]loader.Outcome, error) {
+func (l *single) run(ctx context.Context, kind abi.Kind, reqs []loader.Request) (out []loader.Outcome, err error) {
+	err = l.spec.CPU.Run(ctx, reqs, l.spec.Timeout, func(ctx context.Context) (err error) {
+		out, err = l.runInSlot(ctx, kind, reqs)
+		return err
+	})
+	return out, err
+}
+
+func (l *single) runInSlot(ctx context.Context, kind abi.Kind, reqs []loader.Request) ([]loader.Outcome, error) {
 	slot, err := l.pool.acquireFor(ctx, reqs)
 	if err != nil {
 		return nil, err
@@ -107,8 +116,7 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	if err != nil {
 		return nil, false, err
 	}
-	// The guest's time starts when it has an instance: waiting is bounded by
-	// the caller's context alone.
+	// The guest's time starts when it has an instance.
 	c := l.begin(ctx, slot)
 	c.batch = len(reqs) > 1
 	c.SetTask(task)
@@ -123,13 +131,17 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	// Whatever went wrong may have left the guest's memory half changed or full.
 	switch {
 	case err != nil:
-		slot.retire()
+		slot.discard(causeUnfinished)
 		return nil, full, l.lost(c.failure(err))
 	case l.tally.Loads(out) || full:
-		slot.retire()
+		slot.discard(causeLimit)
 		l.tally.Lost(false)
-	case !slot.inst.ready(l.spec.Isolation):
+	case l.spec.Isolation == Fresh:
 		slot.retire()
+	case l.spec.Isolation == Reset && !slot.inst.reset():
+		slot.discard(causeNoReset)
+	case slot.inst.isLeaking():
+		slot.discard(causeLeak)
 	}
 	for _, e := range reported {
 		c.Explain(e, c.batch)
@@ -178,6 +190,7 @@ func (l *single) start(c *call, s *slot) error {
 	if s.inst != nil {
 		return nil
 	}
+	l.noteReplacement(c)
 	if err := l.program.instantiate(c, s, &l.holdings); err != nil {
 		return l.lost(c.failure(err))
 	}

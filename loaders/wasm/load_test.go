@@ -193,11 +193,11 @@ func TestPoolIsLIFO(t *testing.T) {
 	p := newPool(limitsOf(&Spec{MaxInstances: 2}))
 	a, _ := p.acquire(t.Context())
 	b, _ := p.acquire(t.Context())
-	a.inst, b.inst = &instance{calls: 1}, &instance{calls: 2}
+	a.inst, b.inst = &instance{}, &instance{}
 	p.release(a)
 	p.release(b)
-	if s, _ := p.acquire(t.Context()); s.inst.calls != 2 {
-		t.Errorf("got instance %d first", s.inst.calls)
+	if s, _ := p.acquire(t.Context()); s != b {
+		t.Error("got the other instance first")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/loaders/internal/budget"
@@ -57,6 +58,8 @@ type pool struct {
 	// queue is held by the caller that is admitted next, which keeps waiting callers
 	// in order and wakes only one of them per change.
 	queue chan struct{}
+	// discarded is why the last instance was closed, until another one takes its place.
+	discarded atomic.Int32 // a discardCause
 
 	mu        sync.Mutex // guards the fields below and the accounting fields of slots
 	idle      []*slot    // least recently used first
@@ -144,7 +147,7 @@ func (p *pool) cover(s *slot, size int64) bool {
 		case size-s.reserved <= p.limits.memory-p.reserved:
 			p.setReserved(s, size)
 		case len(p.idle) > 0:
-			p.evictOldest()
+			p.evictOldest(causeSharedMemory)
 		case p.overflow < overflowSlots:
 			p.overflow++
 			s.overflow = true
@@ -194,10 +197,10 @@ func (p *pool) free(s *slot) {
 	}
 }
 
-func (p *pool) evictOldest() {
+func (p *pool) evictOldest(cause discardCause) {
 	s := p.idle[0]
 	p.idle = slices.Delete(p.idle, 0, 1)
-	s.retire()
+	s.discard(cause)
 	p.free(s)
 }
 
@@ -211,7 +214,7 @@ func (p *pool) expire() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.idle) > 1 && time.Since(p.idle[0].idleSince) >= idleTimeout {
-		p.evictOldest()
+		p.evictOldest(causeIdle)
 	}
 	p.expiry = nil
 	p.scheduleExpiry()
@@ -245,7 +248,7 @@ func (p *pool) closeIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.idle) > 0 {
-		p.evictOldest()
+		p.evictOldest(causeServiceMemory)
 	}
 }
 

@@ -154,7 +154,7 @@ func (p *program) instantiate(c *call, s *slot, h *holdings) error {
 		mem.Free()
 		return fmt.Errorf("start module: %w", err)
 	}
-	s.inst = newInstance(d, mod, mem, c.spec)
+	s.inst = newInstance(d, mod, mem)
 	if err := initialize(ctx, mod, c.spec); err != nil {
 		s.retire()
 		return err

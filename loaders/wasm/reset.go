@@ -40,15 +40,9 @@ func (i *instance) takeImage(globals []string) {
 	}
 }
 
-// ready prepares an instance for its next call, or says that it has served.
-func (i *instance) ready(isolation Isolation) bool {
-	if isolation == Fresh || i.worn() {
-		return false
-	}
-	if isolation == Pooled {
-		return true
-	}
-	// A memory does not shrink, and what is not in an image cannot be set back.
+// reset restores the image, and reports whether it could. A memory does not shrink, and what is not in an
+// image cannot be set back.
+func (i *instance) reset() bool {
 	if i.image == nil || i.module.Memory().Size() > i.begun {
 		return false
 	}

@@ -70,13 +70,23 @@ func (s *slot) charge(ctx context.Context, counter *int64, bytes int64) error {
 			p.notify()
 		}()
 		for !covered() {
-			if err := p.wait(ctx); err != nil {
+			if err := p.waitForMemory(ctx); err != nil {
 				return err
 			}
 		}
 	}
 	*counter += bytes
 	return nil
+}
+
+// waitForMemory is wait. If ctx is a call, its guest is waiting, and its time stands still.
+func (p *pool) waitForMemory(ctx context.Context) error {
+	if guest, ok := ctx.(interface {
+		AwaitShared(func(context.Context) error) error
+	}); ok {
+		return guest.AwaitShared(p.wait)
+	}
+	return p.wait(ctx)
 }
 
 // Release implements hostcall.Resources.

@@ -1,13 +1,16 @@
 package wasm
 
 import (
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/support/prereq"
 )
 
@@ -86,5 +89,68 @@ func TestInstanceThatFillsItsMemoryFailsNoRead(t *testing.T) {
 		if f := l.Figures(); err == nil || !strings.Contains(err.Error(), loader.LimitMemory) || f.Reruns[loader.LimitMemory] != 4 {
 			t.Errorf("%s: a key that needs too much by itself got %v; reruns: %v", key, err, f.Reruns)
 		}
+	}
+}
+
+// openTable opens table.c. load returns how many calls the instance has served.
+func openTable(t *testing.T, isolation Isolation) (l Loader, load func(key string) int, log *capture.Buffer) {
+	t.Helper()
+	log = new(capture.Buffer)
+	l = mustOpen(t, Spec{Module: compileState(t, freestanding+"table.c"), MaxMemory: 4 << 20, Isolation: isolation,
+		Capabilities: capability.Set{Log: slog.New(slog.NewTextHandler(log, nil))}})
+	return l, func(key string) int {
+		r, err := l.Load(t.Context(), loader.Request{Key: key})
+		if err != nil {
+			return 0
+		}
+		return int(r.Value[0])
+	}, log
+}
+
+func TestInstanceStaysOnceItsMemoryHasStoppedGrowing(t *testing.T) {
+	t.Parallel()
+	for _, keys := range []string{"table table table", "leak leak leak table other table"} {
+		_, load, log := openTable(t, Pooled)
+		for i, key := range strings.Fields(keys) {
+			if calls := load(key); calls != i+1 {
+				t.Errorf("%s: call %d was call %d of its instance; log: %s", keys, i+1, calls, log)
+			}
+		}
+	}
+}
+
+func TestLogSaysWhyAnInstanceIsReplaced(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		isolation  Isolation
+		key, cause string
+	}{
+		{Pooled, "leak", "its memory kept growing"},
+		{Pooled, "trap", "a call trapped"},
+		{Reset, "table", "reset cannot undo a growth of its memory"},
+		{Fresh, "trap", ""},
+	} {
+		l, load, log := openTable(t, c.isolation)
+		for range 100 {
+			load(c.key)
+		}
+		if got := log.String(); !strings.Contains(got, c.cause) || strings.Count(got, "\n") > 3 || c.cause == "" && got != "" {
+			t.Errorf("%s with %s: the log has %q, want %q", c.key, c.isolation, got, c.cause)
+		}
+		if reruns := l.Figures().Reruns; len(reruns) > 0 {
+			t.Errorf("%s with %s: reruns: %v", c.key, c.isolation, reruns)
+		}
+	}
+}
+
+func TestEnvironmentHasOnlyTheSettings(t *testing.T) {
+	t.Parallel()
+	granted := quiet()
+	granted.Settings = map[string]string{"TZ": "UTC", "base-url": "https://a.test/?x=1", "empty": "", "a=b": "c", "nul": "\x00", "": "x"}
+	granted.Secrets = map[string]string{"token": "exposed"}
+	l := mustOpen(t, Spec{Module: compileState(t, clang+"--target=wasm32-wasi --sysroot=/usr environment.c"), Capabilities: granted})
+	r, err := l.Load(t.Context(), loader.Request{})
+	if want := "TZ=UTC\nbase-url=https://a.test/?x=1\nempty=\n"; string(r.Value) != want {
+		t.Errorf("got %q, %v; want %q", r.Value, err, want)
 	}
 }

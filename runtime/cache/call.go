@@ -119,11 +119,14 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 			overdue = true // the context's deadline fired before the timer
 			expire()
 		}
-		if !overdue && errors.Is(err, loader.ErrNotStarted) && loads[0].maxLoaderWait() > 0 {
-			for _, l := range loads {
-				l.Err = errDeferred
+		if !overdue && errors.Is(err, loader.ErrNotStarted) {
+			if loads[0].maxLoaderWait() > 0 {
+				for _, l := range loads {
+					l.Err = errDeferred
+				}
+				return
 			}
-			return
+			err = &OverloadedError{Limit: limitLease, Value: policy.Text(c.policy.LeaseTTL), RetryAfter: c.policy.Loads.QueueWait}
 		}
 		for i, l := range loads {
 			l.overdue = overdue && err != errExited
@@ -143,7 +146,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	case l.usesLoadAll():
 		return c.guard(ctx, keys, func(ctx context.Context) error {
 			loaderCallOf(ctx).ofBatch = true
-			return c.loadAll(ctx, keys, l.maxLoaderWait(), outcomes)
+			return c.loadAll(ctx, keys, l.request(), outcomes)
 		})
 	case l.coalesces():
 		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loaded, error) {
@@ -154,12 +157,12 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 					return err
 				}
 				defer c.limiter.Release()
-				return c.loadAll(ctx, keys, 0, all)
+				return c.loadAll(ctx, keys, l.request(), all)
 			})
 		})
 		return err
 	}
-	req := loader.Request{Key: l.key, MaxWait: l.maxLoaderWait()}
+	req := l.request()
 	if l.mode == modeRefresh || l.grace.background {
 		req.Background, req.PreviousVersion = true, l.floor
 	}
@@ -178,10 +181,21 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	})
 }
 
-func (c *Cache) loadAll(ctx context.Context, keys []string, maxWait time.Duration, outcomes []loaded) error {
+// request returns the load's key and time limits. A load without a lease gets the time of one.
+func (l *load) request() loader.Request {
+	left := l.policy.LeaseTTL
+	if l.leased {
+		left -= l.l2.Now().Sub(l.sent)
+	}
+	return loader.Request{Key: l.key, MaxWait: l.maxLoaderWait(), LeaseEnd: time.Now().Add(left)}
+}
+
+// loadAll gives every key the time limits of first.
+func (c *Cache) loadAll(ctx context.Context, keys []string, first loader.Request, outcomes []loaded) error {
 	reqs := make([]loader.Request, len(keys))
 	for i, key := range keys {
-		reqs[i] = loader.Request{Key: key, MaxWait: maxWait}
+		reqs[i] = first
+		reqs[i].Key = key
 	}
 	returned, err := c.batchLoader.LoadAll(ctx, reqs)
 	if err == nil && len(returned) != len(keys) {

@@ -79,7 +79,13 @@ type OverloadedError struct {
 	RetryAfter time.Duration
 }
 
+// limitLease is the Limit of a load that its loader has declined.
+const limitLease = "lease-ttl"
+
 func (e *OverloadedError) Error() string {
+	if e.Limit == limitLease {
+		return fmt.Sprintf("too many loads: the loader could not finish this one within %s = %s", e.Limit, e.Value)
+	}
 	return fmt.Sprintf("too many loads: %s = %s", e.Limit, e.Value)
 }
 

@@ -309,3 +309,32 @@ func TestBatchStopsCallingWhenTheBreakerOpens(t *testing.T) {
 		}
 	})
 }
+
+func TestLoadThatCannotFinishWithinItsLeaseIsOverloaded(t *testing.T) {
+	bubble(t, func(w *world) {
+		var leaseEnd time.Time
+		source := &slowSource{delay: 500 * time.Millisecond}
+		a := w.instance(breakerAfter(1), func(o *cache.Options) {
+			o.Policy.Loads.MaxConcurrent = 1
+			o.Loader = loader.Func(func(ctx context.Context, req loader.Request) (loader.Result, error) {
+				if req.Key == "declined" {
+					leaseEnd = req.LeaseEnd
+					return loader.Result{}, loader.ErrNotStarted
+				}
+				return source.Load(ctx, req)
+			})
+		})
+		go a.get(w.t, "ahead")
+		synctest.Wait()
+		began := time.Now()
+		_, err := a.Get(ctx, "declined")
+		if overloaded, ok := errors.AsType[*cache.OverloadedError](err); !ok || overloaded.Limit != "lease-ttl" {
+			w.t.Errorf("got %v", err)
+		}
+		if got := leaseEnd.Sub(began).Round(100 * time.Millisecond); got != a.Policy().LeaseTTL {
+			w.t.Errorf("the lease was said to end after %v", got)
+		}
+		w.wantRaw("declined", "")
+		a.get(w.t, "later") // the breaker is closed
+	})
+}

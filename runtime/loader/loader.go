@@ -34,6 +34,9 @@ type Request struct {
 	// one waiting. After that it returns ErrNotStarted, and Load is called again. LoadAll
 	// may return that error at once, to have Load called for each key instead.
 	MaxWait time.Duration
+	// LeaseEnd, if set, is the time after which a result can no longer be stored. A loader that
+	// queues its calls may return ErrNotStarted for one that it cannot finish by then.
+	LeaseEnd time.Time
 }
 
 // Status is what a loader found.

@@ -25,7 +25,7 @@ import (
 type Host struct {
 	// Capabilities are what the guest may use.
 	Capabilities capability.Set
-	// Timeout bounds a call.
+	// Timeout bounds a call, without its waits for the CPU and for memory.
 	Timeout time.Duration
 	// MaxFuel bounds what a call may compute, see package gate; 0 leaves that
 	// to Timeout.
@@ -33,12 +33,14 @@ type Host struct {
 	// MaxStack is in words what bounds the depth of a guest's calls.
 	MaxStack Limit
 
-	epoch time.Time // what the guests' monotonic clock counts from
+	epoch       time.Time // what the guests' monotonic clock counts from
+	environment textList
 }
 
 // NewHost makes a host of what is set in h.
 func NewHost(h Host) *Host {
 	h.epoch = time.Now()
+	h.environment = environmentOf(h.Capabilities.Settings)
 	if h.Capabilities.Log == nil {
 		h.Capabilities.Log = slog.New(slog.DiscardHandler)
 	}
@@ -84,11 +86,17 @@ type callKey struct{}
 // Begin starts the time of a call.
 func (h *Host) Begin(ctx context.Context) *Call {
 	now := time.Now()
-	c := &Call{host: h, parent: ctx, resources: unshared{}, deadline: now.Add(h.Timeout), turn: turn{began: now}, fuel: fuel{ration: firstRation, since: now}}
-	if d, ok := ctx.Deadline(); ok && d.Before(c.deadline) {
+	c := &Call{host: h, parent: ctx, resources: unshared{}, turn: turn{began: now}, fuel: fuel{ration: firstRation, since: now}}
+	c.setDeadline(now.Add(h.Timeout))
+	return c
+}
+
+// setDeadline keeps the caller's deadline if that is earlier.
+func (c *Call) setDeadline(deadline time.Time) {
+	c.deadline = deadline
+	if d, ok := c.parent.Deadline(); ok && d.Before(deadline) {
 		c.deadline = d
 	}
-	return c
 }
 
 // callOf is the call that a host function was called from.
@@ -118,13 +126,11 @@ func (c *Call) Over() error {
 	message := "the module timed out while computing"
 	if c.waitingFor != "" {
 		message = "the module timed out while waiting for " + c.waitingFor
-	} else if !c.turn.blockedAt.IsZero() {
-		message = "the module timed out while waiting for memory that the namespace's other calls were using"
 	}
 	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(c.host.Timeout), Message: message}
 }
 
-// Done implements context.Context. Its caller is about to wait, for example for memory, so the
+// Done implements context.Context. Its caller is about to wait, so the
 // call gives up its turn until the guest next calls its host or pauses.
 func (c *Call) Done() <-chan struct{} {
 	c.turn.block()
@@ -139,7 +145,7 @@ func (c *Call) Value(key any) any {
 	return c.parent.Value(key)
 }
 
-// waiting is a context for what waits.
+// waiting is a context for what the guest waits for. It must not be used once the guest continues.
 func (c *Call) waiting() context.Context {
 	if c.limited == nil {
 		c.limited, c.cancel = context.WithDeadline(c.parent, c.deadline)
@@ -150,6 +156,9 @@ func (c *Call) waiting() context.Context {
 // End stops what the guest left running and waits for it.
 func (c *Call) End() {
 	c.turn.end()
+	if c.turn.inBackground {
+		c.resources.SetBlocked(false)
+	}
 	if c.cancel != nil {
 		c.cancel()
 	}

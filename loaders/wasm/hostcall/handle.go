@@ -87,11 +87,12 @@ func hostFetch(c *Call, mem api.Memory, a []uint32) int32 {
 		c.resources.Release(size)
 		return c.refusal("fetch", errRequestSyntax)
 	}
-	return c.handles.fetch(c.waiting(), c.requests(), req, size)
+	return c.startFetch(req, size)
 }
 
-func (h *handles) fetch(ctx context.Context, budget *capability.FetchBudget, req capability.FetchRequest, reserved int64) int32 {
-	ctx, cancel := context.WithCancel(ctx)
+func (c *Call) startFetch(req capability.FetchRequest, reserved int64) int32 {
+	h, budget := &c.handles, c.requests()
+	ctx, cancel := context.WithDeadline(c.parent, c.deadline)
 	x := &handle{cancel: cancel, done: make(chan struct{}), reserved: reserved}
 	h.running.Go(func() {
 		defer close(x.done)

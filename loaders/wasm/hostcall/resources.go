@@ -6,14 +6,14 @@ import "context"
 // other calls of its loader.
 type Resources interface {
 	// Reserve waits until the host may hold that many more bytes for the call, or
-	// until ctx ends. It is safe for concurrent use.
+	// until ctx ends. It is safe for concurrent use. If ctx is the Call, the guest waits; see AwaitShared.
 	Reserve(ctx context.Context, bytes int64) error
 	// Release returns reserved bytes before the call ends.
 	Release(bytes int64)
 	// GrowStack extends the guest's stack allowance by at least missing bytes and
 	// reports whether it could.
 	GrowStack(missing int32) bool
-	// SetBlocked reports that the guest starts or stops waiting for I/O or a timer.
+	// SetBlocked reports that the guest starts or stops waiting for I/O or a timer, or running in the background.
 	SetBlocked(blocked bool)
 }
 

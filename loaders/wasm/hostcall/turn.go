@@ -19,6 +19,8 @@ type turn struct {
 	began     time.Time   // moved forward by the time that the call was blocked
 	blockedAt time.Time   // zero unless the call is blocked
 	stopwatch sched.Stopwatch
+	// inBackground reports that the call has lost its priority. It then no longer keeps others from starting.
+	inBackground bool
 }
 
 // SetTask makes the call take its turns as task, and end that. It must be called before the guest runs.
@@ -60,7 +62,7 @@ func (t *turn) end() {
 // startWaiting reports that the guest waits for I/O or a timer, which a timeout then names.
 func (c *Call) startWaiting(what string) {
 	c.waitingFor = what
-	c.resources.SetBlocked(true)
+	c.reportBlocked(true)
 	c.turn.block()
 }
 
@@ -68,19 +70,48 @@ func (c *Call) stopWaiting() {
 	if c.Err() == nil {
 		c.waitingFor = ""
 	}
-	c.resources.SetBlocked(false)
+	c.reportBlocked(false)
 	c.turn.unblock()
 }
 
-// giveWay ends a turn that was long enough, and waits for the next one.
+func (c *Call) reportBlocked(blocked bool) {
+	if !c.turn.inBackground {
+		c.resources.SetBlocked(blocked)
+	}
+}
+
+// AwaitShared calls wait, which waits for something that the loader's other calls are using, such as memory.
+// That does not count as the call's time. Only the guest's goroutine may call it.
+func (c *Call) AwaitShared(wait func(context.Context) error) error {
+	c.turn.block()
+	defer c.extend(time.Now())
+	return wait(c.parent)
+}
+
+// extend moves the deadline by the time since a wait began. Requests that are under way keep theirs.
+func (c *Call) extend(since time.Time) {
+	c.setDeadline(c.deadline.Add(time.Since(since)))
+	if c.limited != nil {
+		c.cancel()
+		c.limited = nil
+	}
+}
+
+// giveWay ends a turn that was long enough, and waits for the next one. That does not count as the call's time.
 func (c *Call) giveWay() {
 	t := &c.turn
 	if t.unblock(); time.Since(t.began) < sched.TurnLength {
 		return
 	}
 	t.charge()
-	err := t.yield(c.waiting())
+	if !t.inBackground && !t.task.HasPriority() {
+		c.reportBlocked(true)
+		t.inBackground = true
+	}
+	ended := time.Now()
+	err := t.yield(c.parent)
 	runtime.Gosched()
+	c.extend(ended)
 	t.began = time.Now()
 	t.startMeasuring()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/cocache/cocache/internal/sched"
 )
 
-// TestLongCallsTakeTurns checks that long calls leave one of two CPUs free, that a call which
-// waits for something else gives up its turn, and that the timeout ends the wait for a turn.
+// TestLongCallsTakeTurns checks that long calls leave one of two CPUs free, that the oldest goes first,
+// that a call which waits for something else gives up its turn, and that waiting for a turn takes none of its time.
 func TestLongCallsTakeTurns(t *testing.T) {
 	t.Run("own account", func(t *testing.T) { checkTurns(t, true) })
 	t.Run("no account", func(t *testing.T) { checkTurns(t, false) })
@@ -53,20 +53,22 @@ func checkTurns(t *testing.T, hasAccount bool) {
 		if continues(next) {
 			t.Fatal("two calls compute at once")
 		}
-		again := compute(first)
-		if !continues(next) || continues(again) {
-			t.Fatal("the first call continues before the second had its turn")
+		if !continues(compute(first)) || continues(next) {
+			t.Fatal("the older call does not go first")
 		}
-		second.sleep(time.Second)
-		second.turn.charge()
-		if !continues(again) {
+		time.Sleep(50 * time.Second)
+		first.sleep(time.Second)
+		first.turn.charge()
+		if !continues(next) {
 			t.Fatal("a sleeping call keeps its turn")
 		}
-		next = compute(second)
-		if time.Sleep(time.Minute); <-next {
+		first.End()
+		if time.Sleep(50 * time.Second); !continues(compute(second)) {
+			t.Error("the wait for a turn has counted toward the timeout")
+		}
+		if time.Sleep(10 * time.Second); continues(compute(second)) {
 			t.Error("a call continues after its timeout")
 		}
-		first.End()
 		second.End()
 		third := begin()
 		defer third.End()

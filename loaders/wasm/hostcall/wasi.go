@@ -21,7 +21,7 @@ const (
 )
 
 // wasiFunctions are the functions of WASI preview 1 that can succeed: clocks,
-// random numbers and the standard streams. The environment is empty. The engine's
+// random numbers, environment variables and the standard streams. The engine's
 // implementation is not used, because its sleep does not end with the call.
 func wasiFunctions() []function {
 	fn := func(name string, params int, f func(c *Call, mem api.Memory, a []uint32) int32) function {
@@ -30,8 +30,8 @@ func wasiFunctions() []function {
 	return []function{
 		fn("args_get", 2, argsGet),
 		fn("args_sizes_get", 2, argsSizes),
-		fn("environ_get", 2, nothing),
-		fn("environ_sizes_get", 2, zeroSizes),
+		fn("environ_get", 2, environGet),
+		fn("environ_sizes_get", 2, environSizes),
 		{wasiModule, "sched_yield", nil, types(1), schedYield},
 		fn("random_get", 2, wasiRandom),
 		fn("clock_res_get", 2, clockRes),
@@ -50,24 +50,6 @@ func wasiFunctions() []function {
 func schedYield(_ *Call, _ api.Memory, stack []uint64) { stack[0] = errnoSuccess }
 
 func procExit(_ *Call, _ api.Memory, stack []uint64) { panic(sys.NewExitError(uint32(stack[0]))) }
-
-func nothing(*Call, api.Memory, []uint32) int32 { return errnoSuccess }
-
-// programName is a guest's only argument. Argument parsers expect it to exist.
-const programName = "loader\x00"
-
-func argsSizes(_ *Call, mem api.Memory, a []uint32) int32 {
-	return errnoOf(mem.WriteUint32Le(a[0], 1) && mem.WriteUint32Le(a[1], uint32(len(programName))))
-}
-
-func argsGet(_ *Call, mem api.Memory, a []uint32) int32 {
-	return errnoOf(mem.WriteUint32Le(a[0], a[1]) && mem.WriteString(a[1], programName))
-}
-
-// zeroSizes answers that there are none, of no size.
-func zeroSizes(_ *Call, mem api.Memory, a []uint32) int32 {
-	return errnoOf(mem.WriteUint32Le(a[0], 0) && mem.WriteUint32Le(a[1], 0))
-}
 
 func errnoOf(ok bool) int32 {
 	if !ok {

@@ -1,0 +1,183 @@
+package sched
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+const (
+	lease       = 10 * time.Second
+	loadTimeout = 2 * time.Second
+	endless     = time.Hour
+)
+
+var errTimedOut = errors.New("timed out")
+
+// outcomes are those of a group of loads.
+type outcomes struct {
+	mu                        sync.Mutex
+	stored, late, timedOut    int
+	refused, refusedAfterWork int
+	slowest, slowestRefusal   time.Duration
+}
+
+// loadKey runs a load that waits for its origin and then computes, like a Wasm call with one CPU for it.
+func (o *outcomes) loadKey(a *Account, origin, cost time.Duration) {
+	began, started := time.Now(), false
+	requests := []loader.Request{{LeaseEnd: began.Add(lease)}}
+	err := a.Run(context.Background(), requests, loadTimeout, func(ctx context.Context) error {
+		task, err := a.Start(ctx, requests)
+		if err != nil {
+			return err
+		}
+		defer task.End()
+		started = true
+		task.Block()
+		time.Sleep(origin)
+		task.Unblock()
+		for used := time.Duration(0); used < cost; used += TurnLength {
+			if used >= loadTimeout {
+				return errTimedOut
+			}
+			if err := task.Yield(ctx); err != nil {
+				return err
+			}
+			time.Sleep(TurnLength)
+			task.Charge(TurnLength)
+		}
+		return nil
+	})
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch took := time.Since(began); {
+	case errors.Is(err, loader.ErrNotStarted):
+		o.refused++
+		o.slowestRefusal = max(o.slowestRefusal, took)
+		if started {
+			o.refusedAfterWork++
+		}
+	case err != nil:
+		o.timedOut++
+	case took > lease:
+		o.late++
+	default:
+		o.stored++
+		o.slowest = max(o.slowest, took)
+	}
+}
+
+// withLoads runs start, and then waits for its loads. The two accounts are loaders of one tenant.
+func withLoads(t *testing.T, start func(loads *sync.WaitGroup, a, b *Account)) {
+	t.Helper()
+	synctest.Test(t, func(*testing.T) {
+		var loads sync.WaitGroup
+		s := New(2)
+		start(&loads, newAccount(s, "tenant", Share{}), newAccount(s, "tenant", Share{}))
+		loads.Wait()
+		time.Sleep(2 * tick)
+	})
+}
+
+func TestBurstFinishesWhatFitsItsLease(t *testing.T) {
+	for _, c := range []struct {
+		loads, stored int
+		cost          time.Duration
+	}{
+		{64, 64, 40 * time.Millisecond},
+		{64, 64, 130 * time.Millisecond},
+		{256, 85, 100 * time.Millisecond},
+		{64, 25, 300 * time.Millisecond},
+		{16, 4, 1500 * time.Millisecond},
+	} {
+		var o outcomes
+		withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+			for range c.loads {
+				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, c.cost) })
+			}
+		})
+		if o.stored < c.stored || o.timedOut > 0 || o.late > 1 || o.slowestRefusal > lease/2 && c.cost < time.Second {
+			t.Errorf("%d loads of %v: %+v; want %d stored", c.loads, c.cost, &o, c.stored)
+		}
+	}
+}
+
+func TestLastingOverloadKeepsTheRateAndRefusesEarly(t *testing.T) {
+	const duration, overload = 40 * time.Second, 5
+	for _, cost := range []time.Duration{40 * time.Millisecond, 300 * time.Millisecond} {
+		var o, neighbor, after outcomes
+		withLoads(t, func(loads *sync.WaitGroup, a, b *Account) {
+			for i := range overload * duration / cost {
+				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, cost) })
+				if i%100 == 0 {
+					loads.Go(func() { neighbor.loadKey(b, 0, 5*time.Millisecond) })
+				}
+				time.Sleep(cost / overload)
+			}
+			loads.Wait()
+			for range 20 {
+				loads.Go(func() { after.loadKey(a, 0, cost) })
+			}
+		})
+		if capacity := int(duration / cost); o.stored < capacity || o.timedOut+o.late > 1 || o.refusedAfterWork > o.refused/10 {
+			t.Errorf("loads of %v: %+v; want %d stored", cost, &o, capacity)
+		}
+		if neighbor.slowest > 20*time.Millisecond || neighbor.refused > 0 || after.stored != 20 {
+			t.Errorf("beside loads of %v: %+v; after them: %+v", cost, &neighbor, &after)
+		}
+	}
+}
+
+func TestEndlessLoopsDelayNoOtherLoad(t *testing.T) {
+	for _, count := range []int{1, 12} {
+		var loops, others outcomes
+		withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+			for range count {
+				loads.Go(func() { loops.loadKey(a, 0, endless) })
+			}
+			time.Sleep(time.Duration(2*count) * minPriorityTime)
+			for range 5 {
+				for range 10 {
+					loads.Go(func() { others.loadKey(a, 0, 5*time.Millisecond) })
+				}
+				time.Sleep(1100 * time.Millisecond)
+			}
+		})
+		if others.stored != 50 || others.slowest > 120*time.Millisecond {
+			t.Errorf("beside %d loops: %+v", count, &others)
+		}
+		if loops.timedOut == 0 || loops.timedOut+loops.refused != count || loops.slowestRefusal > lease+loadTimeout {
+			t.Errorf("%d loops: %+v", count, &loops)
+		}
+	}
+}
+
+func TestSlowOriginIsNoOverload(t *testing.T) {
+	var o outcomes
+	withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+		for range 1000 {
+			loads.Go(func() { o.loadKey(a, 9*time.Second, 0) })
+			time.Sleep(20 * time.Millisecond)
+		}
+	})
+	if o.stored != 1000 {
+		t.Errorf("%+v", &o)
+	}
+}
+
+func TestCappedLoadEndsWithItsLease(t *testing.T) {
+	var fits, exceeds outcomes
+	withLoads(t, func(_ *sync.WaitGroup, a, _ *Account) {
+		a.SetShare(Share{Max: 0.1})
+		fits.loadKey(a, 0, 600*time.Millisecond)
+		exceeds.loadKey(a, 0, 1500*time.Millisecond)
+	})
+	if fits.stored != 1 || exceeds.refused != 1 || exceeds.slowestRefusal > lease+time.Second {
+		t.Errorf("%+v, and %+v", &fits, &exceeds)
+	}
+}
