@@ -12,6 +12,11 @@ type Account struct {
 	processes map[*Process]struct{}
 	backlog   backlog
 
+	// See pacing.go.
+	firstInLine    chan struct{}
+	pacedUntil     time.Time
+	endsSinceStart int
+
 	// See priority.go.
 	usualCost time.Duration
 	turns     uint64
@@ -47,7 +52,7 @@ func (s *Scheduler) Account(o AccountOptions) *Account {
 		t.share = o.Share
 	}
 	t.accounts++
-	return &Account{scheduler: s, tenant: t, opts: o}
+	return &Account{scheduler: s, tenant: t, opts: o, firstInLine: make(chan struct{}, 1)}
 }
 
 // Close forgets the tenant if this was its last account, once it is within its cap.

@@ -9,6 +9,7 @@ package sched
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -41,6 +42,7 @@ type load struct {
 	account  *Account
 	deadline time.Time
 	refuse   context.CancelCauseFunc
+	paced    bool
 	task     *Task // the latest; may be nil
 }
 
@@ -49,11 +51,11 @@ type loadKey struct{}
 // Run calls run, which loads the requests in tasks of the account. It returns loader.ErrNotStarted if the load
 // would be queued for too long to finish before its LeaseEnd, or within timeout if that is later. If that
 // shows only while the load is queued, Run cancels it.
-func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout time.Duration, run func(context.Context) error) (err error) {
+func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout time.Duration, run func(context.Context) error) error {
 	if a == nil || len(requests) == 0 || requests[0].LeaseEnd.IsZero() {
 		return run(ctx)
 	}
-	now := time.Now()
+	now, maxWait := time.Now(), requests[0].MaxWait
 	l := &load{account: a, deadline: now.Add(max(requests[0].LeaseEnd.Sub(now), timeout))}
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(l.deadline) {
 		l.deadline = deadline
@@ -61,24 +63,30 @@ func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout ti
 	limited, refuse := context.WithCancelCause(context.WithValue(ctx, loadKey{}, l))
 	defer refuse(nil)
 	l.refuse = refuse
-	if l.enter(now) {
-		err = l.run(limited, run)
-		if err == nil || context.Cause(limited) != loader.ErrNotStarted || ctx.Err() != nil { //nolint:errorlint // refuse got that very error
+	if l.enter(now, a.loadOf(ctx) != nil) {
+		err := l.run(limited, maxWait, run)
+		if err == nil || !errors.Is(context.Cause(limited), loader.ErrNotStarted) {
 			return err
 		}
 	}
-	if len(requests) == 1 { // a batch repeats the call at once
-		wait.Sleep(ctx, requests[0].MaxWait)
-	}
+	wait.Sleep(ctx, time.Until(now.Add(maxWait))) // or a batch would repeat the call at once
 	return cmp.Or(ctx.Err(), loader.ErrNotStarted)
 }
 
-// enter reports whether the load has joined the backlog.
-func (l *load) enter(now time.Time) bool {
+// loadOf returns the account's load that ctx belongs to, or nil.
+func (a *Account) loadOf(ctx context.Context) *load {
+	if l, _ := ctx.Value(loadKey{}).(*load); l != nil && l.account == a {
+		return l
+	}
+	return nil
+}
+
+// enter reports whether the load has joined the backlog. One that an older load waits for starts at once.
+func (l *load) enter(now time.Time, isAwaited bool) bool {
 	s, b := l.account.scheduler, &l.account.backlog
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if b.interval() > 0 {
+	if b.interval() > 0 && !isAwaited {
 		b.review(now)
 		ahead := 0
 		for _, other := range b.loads {
@@ -90,28 +98,36 @@ func (l *load) enter(now time.Time) bool {
 			return false
 		}
 	}
+	l.paced = l.account.isPaced() && !isAwaited
 	b.loads = append(b.loads, l)
 	return true
 }
 
-func (l *load) run(ctx context.Context, run func(context.Context) error) (err error) {
-	defer func() {
-		a, b, now := l.account, &l.account.backlog, time.Now()
-		a.scheduler.mu.Lock()
-		defer a.scheduler.mu.Unlock()
-		b.loads = remove(b.loads, l)
-		if err == nil && l.task != nil {
-			a.noteCost(l.task.used)
-		}
-		if ctx.Err() == nil {
-			b.noteCompletion(now)
-			b.review(now)
-		}
-	}()
+func (l *load) run(ctx context.Context, maxWait time.Duration, run func(context.Context) error) (err error) {
+	defer func() { l.leave(err == nil, ctx.Err() == nil && !errors.Is(err, loader.ErrNotStarted)) }()
+	if l.paced && !l.account.awaitStart(ctx, maxWait) {
+		return cmp.Or(ctx.Err(), loader.ErrNotStarted)
+	}
 	return run(ctx)
 }
 
-// isQueued reports whether the load waits for its engine or for a turn, and not for I/O.
+// leave ends a load. It has completed unless it was canceled or declined.
+func (l *load) leave(succeeded, completed bool) {
+	a, b, now := l.account, &l.account.backlog, time.Now()
+	a.scheduler.mu.Lock()
+	defer a.scheduler.mu.Unlock()
+	b.loads = remove(b.loads, l)
+	if succeeded && l.task != nil {
+		a.noteCost(l.task.used)
+	}
+	if completed {
+		a.endsSinceStart++
+		b.noteCompletion(now)
+		b.review(now)
+	}
+}
+
+// isQueued reports whether the load waits for its start, its engine or a turn, and not for I/O.
 func (l *load) isQueued() bool {
 	return l.task == nil || l.task.ended || l.task.job.state == waiting
 }

@@ -3,6 +3,7 @@ package sched
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -25,6 +26,12 @@ type outcomes struct {
 	stored, late, timedOut    int
 	refused, refusedAfterWork int
 	slowest, slowestRefusal   time.Duration
+	started, mostStarted      int // at one time
+}
+
+func (o *outcomes) String() string {
+	return fmt.Sprintf("%d stored within %v, %d late, %d timed out, %d refused within %v (%d after their start), up to %d started",
+		o.stored, o.slowest, o.late, o.timedOut, o.refused, o.slowestRefusal, o.refusedAfterWork, o.mostStarted)
 }
 
 // loadKey runs a load that waits for its origin and then computes, like a Wasm call with one CPU for it.
@@ -38,6 +45,8 @@ func (o *outcomes) loadKey(a *Account, origin, cost time.Duration) {
 		}
 		defer task.End()
 		started = true
+		o.countStarted(1)
+		defer o.countStarted(-1)
 		task.Block()
 		time.Sleep(origin)
 		task.Unblock()
@@ -72,6 +81,13 @@ func (o *outcomes) loadKey(a *Account, origin, cost time.Duration) {
 	}
 }
 
+func (o *outcomes) countStarted(change int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.started += change
+	o.mostStarted = max(o.mostStarted, o.started)
+}
+
 // withLoads runs start, and then waits for its loads. The two accounts are loaders of one tenant.
 func withLoads(t *testing.T, start func(loads *sync.WaitGroup, a, b *Account)) {
 	t.Helper()
@@ -102,18 +118,23 @@ func TestBurstFinishesWhatFitsItsLease(t *testing.T) {
 			}
 		})
 		if o.stored < c.stored || o.timedOut > 0 || o.late > 1 || o.slowestRefusal > lease/2 && c.cost < time.Second {
-			t.Errorf("%d loads of %v: %+v; want %d stored", c.loads, c.cost, &o, c.stored)
+			t.Errorf("%d loads of %v: %v; want %d stored", c.loads, c.cost, &o, c.stored)
 		}
 	}
 }
 
 func TestLastingOverloadKeepsTheRateAndRefusesEarly(t *testing.T) {
 	const duration, overload = 40 * time.Second, 5
-	for _, cost := range []time.Duration{40 * time.Millisecond, 300 * time.Millisecond} {
+	for _, c := range []struct{ origin, cost time.Duration }{
+		{200 * time.Millisecond, 40 * time.Millisecond},
+		{200 * time.Millisecond, 300 * time.Millisecond},
+		{1500 * time.Millisecond, 40 * time.Millisecond},
+	} {
+		cost := c.cost
 		var o, neighbor, after outcomes
 		withLoads(t, func(loads *sync.WaitGroup, a, b *Account) {
 			for i := range overload * duration / cost {
-				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, cost) })
+				loads.Go(func() { o.loadKey(a, c.origin, cost) })
 				if i%100 == 0 {
 					loads.Go(func() { neighbor.loadKey(b, 0, 5*time.Millisecond) })
 				}
@@ -125,10 +146,10 @@ func TestLastingOverloadKeepsTheRateAndRefusesEarly(t *testing.T) {
 			}
 		})
 		if capacity := int(duration / cost); o.stored < capacity || o.timedOut+o.late > 1 || o.refusedAfterWork > o.refused/10 {
-			t.Errorf("loads of %v: %+v; want %d stored", cost, &o, capacity)
+			t.Errorf("loads of %v: %v; want %d stored", cost, &o, capacity)
 		}
 		if neighbor.slowest > 20*time.Millisecond || neighbor.refused > 0 || after.stored != 20 {
-			t.Errorf("beside loads of %v: %+v; after them: %+v", cost, &neighbor, &after)
+			t.Errorf("beside loads of %v: %v; after them: %v", cost, &neighbor, &after)
 		}
 	}
 }
@@ -149,10 +170,10 @@ func TestEndlessLoopsDelayNoOtherLoad(t *testing.T) {
 			}
 		})
 		if others.stored != 50 || others.slowest > 120*time.Millisecond {
-			t.Errorf("beside %d loops: %+v", count, &others)
+			t.Errorf("beside %d loops: %v", count, &others)
 		}
 		if loops.timedOut == 0 || loops.timedOut+loops.refused != count || loops.slowestRefusal > lease+loadTimeout {
-			t.Errorf("%d loops: %+v", count, &loops)
+			t.Errorf("%d loops: %v", count, &loops)
 		}
 	}
 }
@@ -166,7 +187,7 @@ func TestSlowOriginIsNoOverload(t *testing.T) {
 		}
 	})
 	if o.stored != 1000 {
-		t.Errorf("%+v", &o)
+		t.Errorf("%v", &o)
 	}
 }
 
@@ -178,6 +199,74 @@ func TestCappedLoadEndsWithItsLease(t *testing.T) {
 		exceeds.loadKey(a, 0, 1500*time.Millisecond)
 	})
 	if fits.stored != 1 || exceeds.refused != 1 || exceeds.slowestRefusal > lease+time.Second {
-		t.Errorf("%+v, and %+v", &fits, &exceeds)
+		t.Errorf("%v, and %v", &fits, &exceeds)
+	}
+}
+
+func TestOnlyCostlyLoadsWaitForTheirStart(t *testing.T) {
+	const burst = 200
+	for cost, limits := range map[time.Duration][2]int{40 * time.Millisecond: {5, 40}, 2 * time.Millisecond: {burst, burst}} {
+		var o outcomes
+		withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+			new(outcomes).loadKey(a, 0, cost)
+			for range burst {
+				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, cost) })
+			}
+		})
+		if o.stored != burst || o.mostStarted < limits[0] || o.mostStarted > limits[1] || o.slowest > burst*cost*21/20+250*time.Millisecond {
+			t.Errorf("loads of %v: %v", cost, &o)
+		}
+	}
+}
+
+func TestBacklogDefersABatchAndAdmitsWhatALoadAwaits(t *testing.T) {
+	withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+		run := func(ctx context.Context, maxWait time.Duration, body func(context.Context) error) error {
+			return a.Run(ctx, []loader.Request{{LeaseEnd: time.Now().Add(lease), MaxWait: maxWait}}, loadTimeout, body)
+		}
+		nothing := func(context.Context) error { return nil }
+		err := run(context.Background(), 0, func(outer context.Context) error {
+			for range 300 {
+				loads.Go(func() { new(outcomes).loadKey(a, 0, 100*time.Millisecond) })
+				time.Sleep(10 * time.Millisecond)
+			}
+			began := time.Now()
+			if err := run(outer, 0, nothing); err != nil || time.Since(began) > 0 {
+				t.Errorf("an awaited load: %v after %v", err, time.Since(began))
+			}
+			if err := run(context.Background(), time.Second, nothing); !errors.Is(err, loader.ErrNotStarted) || time.Since(began) != time.Second {
+				t.Errorf("a key of a batch: %v after %v", err, time.Since(began))
+			}
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestPauseCountsAsWaitingUnlessTheTenantIsComputing(t *testing.T) {
+	for _, c := range []struct {
+		share       Share
+		calls       int
+		least, most time.Duration
+	}{
+		{Share{Max: 0.25}, 1, time.Second, 1500 * time.Millisecond},
+		{Share{}, 4, 0, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			simulate(t, 2, 3*time.Second, func(m *machine) {
+				a := newAccount(m.Scheduler, "tenant", c.share)
+				for range c.calls {
+					m.clients.Go(func() {
+						task, _ := a.Start(m.ctx, nil)
+						inProcess(m, a, task, 500*time.Millisecond)
+						if paused := task.TakePausedTime(); paused < c.least || paused > c.most {
+							t.Errorf("%d calls with %+v: paused for %v", c.calls, c.share, paused)
+						}
+					})
+				}
+			})
+		})
 	}
 }

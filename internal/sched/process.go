@@ -100,6 +100,28 @@ func (p *Process) addRunnable(change int) {
 	}
 }
 
+// sampleProcesses divides the last tick among the runnable tasks in processes, which are measured only as a whole.
+func (s *Scheduler) sampleProcesses() {
+	runnable := len(s.tasks)
+	for p := range s.processes {
+		runnable += p.runnable
+	}
+	share := tick * time.Duration(s.cpus) / time.Duration(max(runnable, s.cpus))
+	for p := range s.processes {
+		// A pause in favor of the tenant's own calls is no waiting, or each endless loop would prolong the others.
+		waits := p.paused && p.job.account.tenant.running == 0
+		for t := range p.tasks {
+			switch {
+			case t.since.IsZero():
+			case waits:
+				t.paused += tick
+			default:
+				t.used += share
+			}
+		}
+	}
+}
+
 // preempt ends the turn of a process with a long computation. The process keeps running if
 // dispatch chooses it again.
 func (p *Process) preempt(now time.Time) {

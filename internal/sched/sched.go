@@ -14,7 +14,10 @@
 //     Invalidations never wait.
 //
 // Any task can wait before it starts. A long computation can also wait later, if it calls
-// [Task.Yield] or runs in a [Process] of its own. A load that would wait for too long is refused (backlog.go).
+// [Task.Yield] or runs in a [Process] of its own.
+//
+// Before it gets a task, a costly load waits until its loader has the capacity (pacing.go). One that would
+// wait for too long is refused (backlog.go).
 //
 // The methods of a nil Scheduler, Account, Task or Process do nothing.
 package sched
@@ -222,6 +225,7 @@ func (s *Scheduler) onTick() {
 	for task := range s.tasks {
 		task.estimate(now)
 	}
+	s.sampleProcesses()
 	for p := range s.processes {
 		p.preempt(now)
 	}

@@ -17,7 +17,8 @@ type Task struct {
 	ctx     context.Context // of RunIn
 	load    *load           // nil outside of Run
 	serial  uint64
-	used    time.Duration // by Charge
+	used    time.Duration // CPU time; an estimate in a process
+	paused  time.Duration // see TakePausedTime
 
 	blocks    int
 	computing bool
@@ -35,11 +36,8 @@ func (a *Account) Start(ctx context.Context, requests []loader.Request) (*Task, 
 	if a == nil {
 		return nil, nil
 	}
-	t := &Task{}
+	t := &Task{load: a.loadOf(ctx)}
 	t.job = job{account: a, task: t}
-	if l, _ := ctx.Value(loadKey{}).(*load); l != nil && l.account == a {
-		t.load = l
-	}
 	cost, err := t.admit(ctx, requests)
 	if err != nil {
 		return nil, err
@@ -127,13 +125,34 @@ func (t *Task) Yield(ctx context.Context) error {
 	if granted == nil {
 		return nil
 	}
-	if t.load != nil && time.Now().After(t.load.deadline) { // no review comes while no load completes
-		t.load.refuse(loader.ErrNotStarted)
-	}
+	t.refuseIfLate()
 	if !t.await(ctx, granted) {
 		return ctx.Err()
 	}
 	return nil
+}
+
+// TakePausedTime returns for how long, since the last call, the task's process was paused because of
+// other tenants or the cap.
+func (t *Task) TakePausedTime() (paused time.Duration) {
+	if t == nil {
+		return 0
+	}
+	s := t.job.account.scheduler
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	paused, t.paused = t.paused, 0
+	if paused > 0 {
+		t.refuseIfLate()
+	}
+	return paused
+}
+
+// refuseIfLate is for a task that has to wait. No review of the backlog comes while no load completes.
+func (t *Task) refuseIfLate() {
+	if t.load != nil && time.Now().After(t.load.deadline) {
+		t.load.refuse(loader.ErrNotStarted)
+	}
 }
 
 // Block reports that the task waits for I/O or a timer, until the matching Unblock. Calls nest.

@@ -13,7 +13,8 @@ const maxExtensions = maxAttempts - 1
 // timeLimit is the context of an attempt. It ends at the timeout, unless the namespace was
 // overloaded during that period. Then the attempt continues for another period, because running it
 // again would repeat its requests when there is already too much to do. A period in which the
-// attempt itself waited for response buffers is like time in the queue, and does not count.
+// attempt itself waited for response buffers is like time in the queue, and does not count. Neither
+// does the time in which its worker was paused.
 //
 // A context that is derived from it reports the timeout only through context.Cause.
 type timeLimit struct {
@@ -46,12 +47,28 @@ func (l *single) startLimit(ctx context.Context, a *attempt, spent time.Duration
 }
 
 func (t *timeLimit) expire() {
+	if t.makeUpForPauses() {
+		return
+	}
 	if !t.extend() {
 		t.cancel(context.DeadlineExceeded)
 	} else if t.loader.extended.Due() {
 		t.loader.spec.Capabilities.Log.WarnContext(t.Context,
 			"a call continues beyond loader.limits.timeout, because too many calls are reading large responses or computing at once")
 	}
+}
+
+// makeUpForPauses adds the time in which the attempt's worker had to wait for the CPU, if there was any.
+func (t *timeLimit) makeUpForPauses() bool {
+	paused := t.attempt.task.TakePausedTime()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if paused == 0 || t.Err() != nil {
+		return false
+	}
+	t.deadline = time.Now().Add(paused)
+	t.timer.Reset(paused)
+	return true
 }
 
 func (t *timeLimit) extend() bool {

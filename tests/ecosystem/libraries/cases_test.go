@@ -20,6 +20,7 @@ type libraryCase struct {
 	refusal string   // what cocache's error must contain; empty if the case must work
 	crates  []string // lines for the dependencies in Cargo.toml
 	inCI    bool
+	onARM64 bool
 }
 
 var directive = regexp.MustCompile(`(?m)^//\s*case:(\S*) *(.*)$`)
@@ -48,6 +49,8 @@ func parseCase(path, source string) (libraryCase, error) {
 		switch name, text := match[1], match[2]; {
 		case name == "ci" && text == "":
 			c.inCI = true
+		case name == "arm64" && text == "":
+			c.onARM64 = true
 		case name == "key" && text != "":
 			c.keys = append(c.keys, text)
 		case name == "crate" && text != "":

@@ -27,7 +27,9 @@ type program struct {
 }
 
 func TestLibraries(t *testing.T) {
+	t.Parallel()
 	s := suite{binary: servicetest.Build(t), origin: startOrigin(t)}
+	arm64 := &arm64Engine{dir: t.TempDir()}
 
 	// A module with net/http is slow to compile, so these cases share one. A key starts with its case's name.
 	t.Run("httpclient", func(t *testing.T) {
@@ -58,6 +60,9 @@ func TestLibraries(t *testing.T) {
 					t.Parallel()
 					p := kind.build(t, c)
 					report(t, run(t, c, p, s.deploy(t, p)))
+					if c.onARM64 {
+						t.Run("arm64", func(t *testing.T) { report(t, run(t, c, p, arm64.load(t, c, p, s.origin))) })
+					}
 				})
 			}
 		})

@@ -36,6 +36,10 @@ limits:
     field: namespaces.*.loads.queue-wait
     scope: load
     beyond: 503 `overloaded`
+  - name: Time in which a queued load of a Wasm or JavaScript loader must be able to finish
+    field: namespaces.*.lease-ttl
+    scope: load
+    beyond: 503 `overloaded`, usually [at once](loaders.md#overload)
   - name: Duration of a load, with its waits and repeated calls
     field: namespaces.*.loads.timeout
     scope: load
