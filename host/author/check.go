@@ -100,6 +100,9 @@ func (r *Report) describe(module []byte) {
 	if bytes.Contains(module, []byte("net/http.(*Client).do")) && !bytes.Contains(module, []byte("/sdk/wasm/nethttp.")) {
 		r.Warnings = append(r.Warnings, "the module uses net/http, but "+hostcall.GoHTTPAdvice)
 	}
+	if bytes.Contains(module, []byte("\x00time.LoadLocation\x00")) && !bytes.Contains(module, []byte("time/tzdata.")) {
+		r.Warnings = append(r.Warnings, "the module uses time.LoadLocation, but "+hostcall.GoTimeZoneAdvice)
+	}
 	r.Memory = int64(m.Memory) * pageSize
 	for _, f := range m.Exports {
 		r.Exports = append(r.Exports, f.Name)

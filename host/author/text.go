@@ -95,13 +95,23 @@ func (r Report) String() string {
 	return strings.Join(lines, "\n")
 }
 
+// maxNamesBytes bounds a list of names. It leaves room for the imports of a Go module.
+const maxNamesBytes = 1500
+
 // joinNames lists names from a module, quoting those that are not plain text.
 func joinNames(names []string) string {
-	shown := slices.Clone(names)
+	var shown []string
+	size := 0
 	for i, name := range names {
 		if quoted := strconv.Quote(name); quoted != `"`+name+`"` {
-			shown[i] = quoted
+			name = quoted
 		}
+		size += len(name) + len(", ")
+		if size > maxNamesBytes {
+			shown = append(shown, fmt.Sprintf("%d more (--json lists all)", len(names)-i))
+			break
+		}
+		shown = append(shown, name)
 	}
 	return strings.Join(shown, ", ")
 }

@@ -28,7 +28,7 @@ func (c *call) failure(err error) error {
 func (c *call) guestFailure(err error) *loader.Error {
 	var own *loader.Error
 	if errors.As(err, &own) {
-		return own
+		return withPanicStack(own, err.Error())
 	}
 	if c.memory != nil && c.memory.refused {
 		return c.outOfMemory()
@@ -46,16 +46,36 @@ func (c *call) guestFailure(err error) *loader.Error {
 	return trap
 }
 
+// withPanicStack adds the stack to the failure that a guest reports through env.abort, as Rust does for a panic.
+func withPanicStack(e *loader.Error, report string) *loader.Error {
+	if !strings.Contains(report, "\nwasm stack trace:\n\tenv.abort(") {
+		return e
+	}
+	traced := *e
+	traced.Stack = trapStack(report)
+	if strings.HasPrefix(traced.Stack, "at $") { // functions have only numbers
+		traced.Stack = ""
+		if strings.Contains(e.Message, ".rs:") {
+			traced.Stack = `the module has no function names; for a stack trace, build it with strip = "debuginfo"`
+		}
+	}
+	return &traced
+}
+
 // trapStack returns the module's frames in the engine's report, which may go on with the host's.
 func trapStack(report string) string {
 	_, trace, _ := strings.Cut(report, "\nwasm stack trace:\n")
 	trace, _, _ = strings.Cut(trace, "\n\n")
 	var frames []string
+	inPanic := false // a frame's source lines follow it
 	for line := range strings.SplitSeq(trace, "\n") {
 		if name := functionName(strings.TrimSpace(line)); name != "" && !strings.HasPrefix(line, "\t\t") {
 			line = "at " + name
+			inPanic = panicFrame.MatchString(name)
 		}
-		frames = append(frames, line)
+		if !inPanic {
+			frames = append(frames, line)
+		}
 	}
 	return loader.CleanStack(strings.Join(frames, "\n"))
 }
@@ -90,5 +110,5 @@ func functionName(frame string) string {
 		frame = frame[:i+1]
 	}
 	i := strings.LastIndexByte(frame, '(')
-	return strings.TrimPrefix(frame[:max(i, 0)], ".")
+	return demangleRust(strings.TrimPrefix(frame[:max(i, 0)], "."))
 }

@@ -1,6 +1,7 @@
 package wasm
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -108,9 +109,19 @@ func inspectNative(m *gate.Module) error {
 	return inspectExports(m.Exports, exports())
 }
 
+// goNotInitialized is what Go's runtime prints if an export is called before the runtime has started.
+// It identifies Go's toolchain even in a stripped module.
+const goNotInitialized = "runtime: wasmexport function called before runtime initialization"
+
 // inspectEntry checks the entry function of an Extism plug-in, which may return a
 // status code or nothing.
 func inspectEntry(m *gate.Module, entry string) error {
+	// The plug-ins of other toolchains may export _start, and work without a call of it.
+	if entry != commandEntry && hasExport(m, commandEntry) && hasExport(m, entry) &&
+		bytes.Contains(m.Binary, []byte(goNotInitialized)) {
+		return errors.New("the Go plug-in was built as a command (it exports _start), so its other exports cannot run; " +
+			"build it with -buildmode=c-shared")
+	}
 	withStatus := gate.Signature{Results: []byte{i32}}
 	var candidates []string
 	for _, f := range m.Exports {
@@ -177,6 +188,10 @@ func inspectExports(have []gate.Function, want []export) error {
 // inspectImports refuses what no module may import, and a module without a
 // memory of its own.
 func inspectImports(m *gate.Module) error {
+	if slices.ContainsFunc(m.Imports, isWasmBindgen) {
+		return errors.New("the module imports JavaScript functions through wasm-bindgen, because a crate takes " +
+			"wasm32-unknown-unknown for a browser; " + hostcall.RustWASIAdvice)
+	}
 	offers := slices.Concat(hostcall.Offers(), extism.Offers())
 	for _, f := range m.Imports {
 		i := slices.IndexFunc(offers, func(o gate.Function) bool { return o.Module == f.Module && o.Name == f.Name })
@@ -191,6 +206,11 @@ func inspectImports(m *gate.Module) error {
 		return fmt.Errorf("the module does not export its memory: export it as %q (the default of wasm-ld)", abi.Memory)
 	}
 	return nil
+}
+
+// isWasmBindgen recognizes an import both before and after wasm-bindgen's tool has processed the module.
+func isWasmBindgen(f gate.Function) bool {
+	return strings.HasPrefix(f.Name, "__wbindgen_") || strings.HasPrefix(f.Name, "__wbg_")
 }
 
 // oneLine is an error of the engine as one clean line.

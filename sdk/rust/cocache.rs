@@ -11,7 +11,8 @@ use std::cell::RefCell;
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
-/// The result of a load. `?` converts any other error to an `Error`.
+/// The result of a load. `?` converts to an `Error` whatever it converts to a `Box<dyn Error>`:
+/// any `std::error::Error`, an `anyhow::Error`, a `String` or a `&str`.
 pub type Result = std::result::Result<Answer, Error>;
 
 /// Information about the current load.
@@ -129,9 +130,18 @@ impl Error {
     }
 }
 
-impl<E: std::error::Error> From<E> for Error {
+impl<'a, E: Into<Box<dyn std::error::Error + 'a>>> From<E> for Error {
     fn from(e: E) -> Error {
-        error("", e.to_string())
+        let e = e.into();
+        let mut message = e.to_string();
+        for cause in std::iter::successors(e.source(), |cause| cause.source()) {
+            let cause = cause.to_string();
+            // Some errors already end with the text of their source.
+            if !message.ends_with(&cause) {
+                message = format!("{message}: {cause}");
+            }
+        }
+        error("", message)
     }
 }
 
@@ -140,7 +150,8 @@ fn milliseconds(d: Duration) -> u32 {
     d.as_millis().min(TTL_MAX as u128) as u32
 }
 
-/// Makes a function the module's loader.
+/// Makes a function the module's loader: `fn(&[u8], &Context) -> Result`. It may also return
+/// another error that converts to an `Error`, as in `anyhow::Result<Answer>`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __cocache_handle {
@@ -369,7 +380,7 @@ pub fn traceparent() -> Option<String> {
     text(|buf, size| unsafe { host::traceparent(buf, size) }).ok()
 }
 
-/// The time, in milliseconds since 1970. `SystemTime` needs WASI.
+/// The time, in milliseconds since 1970. Unlike `SystemTime`, it also works without WASI.
 pub fn now() -> u64 {
     unsafe { host::now_ms() }
 }
@@ -389,9 +400,26 @@ pub struct Request<'a> {
     pub body: &'a [u8],
 }
 
-impl<'a> From<&'a str> for Request<'a> {
-    fn from(url: &'a str) -> Request<'a> {
-        Request { url, ..Request::default() }
+impl<'a, T: AsRef<str> + ?Sized> From<&'a T> for Request<'a> {
+    fn from(url: &'a T) -> Request<'a> {
+        Request { url: url.as_ref(), ..Request::default() }
+    }
+}
+
+/// A `Request`, or a URL as a `String` or a reference to any text.
+pub trait Fetchable {
+    fn start_fetch(self) -> std::result::Result<Pending, HostError>;
+}
+
+impl<'a, T: Into<Request<'a>>> Fetchable for T {
+    fn start_fetch(self) -> std::result::Result<Pending, HostError> {
+        send(self.into())
+    }
+}
+
+impl Fetchable for String {
+    fn start_fetch(self) -> std::result::Result<Pending, HostError> {
+        send(Request::from(&self))
     }
 }
 
@@ -412,13 +440,16 @@ impl Response {
 }
 
 /// Performs a request.
-pub fn fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Response, HostError> {
+pub fn fetch(request: impl Fetchable) -> std::result::Result<Response, HostError> {
     start_fetch(request)?.response()
 }
 
 /// Starts a request and returns at once, so that several can run concurrently.
-pub fn start_fetch<'a>(request: impl Into<Request<'a>>) -> std::result::Result<Pending, HostError> {
-    let r = request.into();
+pub fn start_fetch(request: impl Fetchable) -> std::result::Result<Pending, HostError> {
+    request.start_fetch()
+}
+
+fn send(r: Request) -> std::result::Result<Pending, HostError> {
     let method = if r.method.is_empty() { "GET" } else { r.method };
     // A carriage return does not end a line, so a key that is part of one cannot add a header.
     let line = |text: String| text.replace('\n', "\r") + "\n";
@@ -592,6 +623,7 @@ thread_local! {
 
 /// Room for a request, or null when memory ran out.
 pub fn allocate(size: usize) -> *mut u8 {
+    initialize();
     REQUEST.with(|request| {
         let mut request = request.borrow_mut();
         request.clear();
@@ -599,20 +631,28 @@ pub fn allocate(size: usize) -> *mut u8 {
     })
 }
 
-pub fn answer(frame: *const u8, size: usize, load: fn(&[u8], &Context) -> Result) -> u64 {
-    report_panics();
+type Load<E> = fn(&[u8], &Context) -> std::result::Result<Answer, E>;
+
+pub fn answer<E: Into<Error>>(frame: *const u8, size: usize, load: Load<E>) -> u64 {
+    let load = never_inlined(load);
     let frame = unsafe { std::slice::from_raw_parts(frame, size) };
     let context = context(frame);
-    encode_results(records(frame).map(|(key, previous_version)| load(key, &Context { previous_version, ..context })))
+    let results = records(frame).map(|(key, previous_version)| load(key, &Context { previous_version, ..context }));
+    encode_results(results.map(|result| result.map_err(Into::into)))
 }
 
 pub fn answer_all(frame: *const u8, size: usize, load_all: fn(&[&[u8]], &Context) -> Vec<Result>) -> u64 {
-    report_panics();
+    let load_all = never_inlined(load_all);
     let frame = unsafe { std::slice::from_raw_parts(frame, size) };
     let keys: Vec<&[u8]> = records(frame).map(|(key, _)| key).collect();
     let results = load_all(&keys, &context(frame));
     assert!(results.len() == keys.len(), "{} results for {} keys", results.len(), keys.len());
     encode_results(results.into_iter())
+}
+
+/// Hides a function pointer from the optimizer, so that the function keeps its name in stack traces.
+fn never_inlined<F: Copy>(function: F) -> F {
+    unsafe { std::ptr::read_volatile(&function) }
 }
 
 fn number(frame: &[u8], at: usize, size: usize) -> u64 {
@@ -642,6 +682,9 @@ fn records(frame: &[u8]) -> impl Iterator<Item = (&[u8], u64)> {
 fn encode_results(results: impl Iterator<Item = Result>) -> u64 {
     let mut frame = Vec::new();
     results.for_each(|result| write(&mut frame, result));
+    // The rest of a line from `print!` belongs to this call's log.
+    #[cfg(target_os = "wasi")]
+    let _ = std::io::Write::flush(&mut std::io::stdout());
     let packed = (frame.as_ptr() as u64) << 32 | frame.len() as u64;
     RESPONSE.with(|response| *response.borrow_mut() = frame);
     packed
@@ -677,10 +720,22 @@ mod env {
     }
 }
 
-/// Makes a panic an error with its text and place. Else it is a trap without any.
-fn report_panics() {
+__cocache_edition! { _ => {
+    unsafe extern "C" { fn __wasm_call_ctors(); }
+} {
+    extern "C" { fn __wasm_call_ctors(); }
+} }
+
+/// Prepares an instance at its first call.
+fn initialize() {
     static ONCE: std::sync::Once = std::sync::Once::new();
     ONCE.call_once(|| {
+        // Without this call, the linker makes every export run all constructors again, and wasi-libc's leak memory.
+        #[cfg(target_os = "wasi")]
+        unsafe {
+            __wasm_call_ctors()
+        };
+        // Without the hook, a panic is a trap that has neither its text nor its place.
         std::panic::set_hook(Box::new(|info| {
             let payload = info.payload();
             let text = payload.downcast_ref::<&str>().copied();

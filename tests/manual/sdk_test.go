@@ -21,7 +21,7 @@ type sdkPage struct {
 var sdkPages = []sdkPage{{
 	name: "rust", title: "Rust SDK", language: "rust", files: []string{"rust/cocache.rs"},
 	intro:   "The [README](../../sdk/rust/README.md) shows how to build a [Wasm loader](loaders-wasm.md) with this SDK.",
-	public:  `^ *pub (fn|struct|enum|type|\w+:)|^pub const (ERR|LEVEL)_|^impl|^macro_rules! __cocache_handle`,
+	public:  `^ *pub (fn|struct|enum|trait|type|\w+:)|^pub const (ERR|LEVEL)_|^impl|^macro_rules! __cocache_handle`,
 	private: `^pub fn (allocate|answer)`,
 }, {
 	name: "c", title: "C SDK", language: "c", files: []string{"c/cocache.h"},

@@ -36,26 +36,6 @@ func TestTemplates(t *testing.T) {
 	}
 }
 
-// With a current Rust, the template also builds with the SDK as a crate, and in edition 2024.
-func TestRustTemplateWithCurrentRust(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a loader")
-	}
-	t.Parallel()
-	if os.Getenv("COCACHE_TEST_CURRENT_RUST") == "" {
-		prereq.Missing(t, "a current Rust", "set COCACHE_TEST_CURRENT_RUST")
-	}
-	prereq.Rust(t)
-	builder{t.TempDir()}.run(t, `set -e
-		cocache-run loader new users --template rust; cd users
-		export PATH=$COCACHE_TEST_CURRENT_RUST:$PATH
-		./build.sh; cocache-run loader test
-		cp -R `+sources+`/sdk/rust ../sdk; rm cocache.rs
-		sed -i '/^mod cocache/d' loader.rs
-		sed -i 's/"2021"/"2024"/; /^serde_json/a cocache = { path = "../sdk" }' Cargo.toml
-		./build.sh; cocache-run loader test`)
-}
-
 func TestGoLoaderWithNetHTTP(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds a loader")

@@ -33,8 +33,22 @@ var sdkTexts = map[int32]string{
 const GoHTTPAdvice = `a Wasm loader has no sockets; add import _ "github.com/cocache/cocache/sdk/wasm/nethttp", ` +
 	`and give a client that has its own Transport a nethttp.Transport`
 
-// goDialError matches what Go's net package reports in a module, where it only simulates a network.
-var goDialError = regexp.MustCompile(`dial tcp.*: (Connection refused|Connection reset by peer)`)
+// GoTimeZoneAdvice is for a module that calls time.LoadLocation.
+const GoTimeZoneAdvice = `a Wasm loader has no time zone files; add import _ "time/tzdata"`
+
+// RustWASIAdvice is for a module that was built for wasm32-unknown-unknown and needs an operating system.
+const RustWASIAdvice = "build the module for WASI, with the target wasm32-wasip1, or wasm32-wasi before Rust 1.78"
+
+// remedies are for the errors by which standard libraries report what a module lacks.
+var remedies = []struct {
+	symptom *regexp.Regexp
+	advice  string
+}{
+	// In a module, Go's net package only simulates a network.
+	{regexp.MustCompile(`dial tcp.*: (Connection refused|Connection reset by peer)`), GoHTTPAdvice},
+	{regexp.MustCompile(`unknown time zone \w`), "if that zone exists: " + GoTimeZoneAdvice},
+	{regexp.MustCompile(`time not implemented on this platform|can't sleep \(.*library/std/`), RustWASIAdvice},
+}
 
 // refusal is the failure of a host function.
 type refusal struct {
@@ -92,9 +106,11 @@ func refusalNumber(err error) int32 {
 // function was called, and readers must not learn about each other's. There it only replaces the SDK's
 // words, and only if they can mean one cause.
 func (c *Call) Explain(e *loader.Error, batch bool) {
-	if goDialError.MatchString(e.Message) {
-		e.Message = loader.Clean(e.Message + " (" + GoHTTPAdvice + ")")
-		return
+	for _, r := range remedies {
+		if r.symptom.MatchString(e.Message) {
+			e.Message = loader.Clean(e.Message + " (" + r.advice + ")")
+			return
+		}
 	}
 	causes := c.refusals
 	if batch {

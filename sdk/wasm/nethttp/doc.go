@@ -10,4 +10,5 @@
 // request that has started, but the loader's timeout does.
 //
 // It is a separate package because net/http makes a module about three times as large.
+// TinyGo cannot compile it, because its net/http differs from Go's. Use wasm.Fetch there.
 package nethttp

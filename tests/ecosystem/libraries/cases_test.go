@@ -21,6 +21,8 @@ type libraryCase struct {
 	crates  []string // lines for the dependencies in Cargo.toml
 	inCI    bool
 	onARM64 bool
+
+	currentRust bool // instead of Debian's
 }
 
 var directive = regexp.MustCompile(`(?m)^//\s*case:(\S*) *(.*)$`)
@@ -51,6 +53,8 @@ func parseCase(path, source string) (libraryCase, error) {
 			c.inCI = true
 		case name == "arm64" && text == "":
 			c.onARM64 = true
+		case name == "current-rust" && text == "":
+			c.currentRust = true
 		case name == "key" && text != "":
 			c.keys = append(c.keys, text)
 		case name == "crate" && text != "":

@@ -41,10 +41,7 @@ var (
 
 // buildRust builds a case in the Rust template, and as a native program with the same crates.
 func (s suite) buildRust(t *testing.T, c libraryCase) program {
-	rust := os.Getenv("COCACHE_TEST_CURRENT_RUST")
-	if rust == "" {
-		prereq.Missing(t, "a current Rust", "set COCACHE_TEST_CURRENT_RUST")
-	}
+	rust, arguments := rustToolchain(t, c)
 	dependencies := pinnedCrates(t, c)
 	// Without a network or earlier downloads, the template's build.sh takes Debian's crates.
 	env := []string{"PATH=" + rust + ":" + os.Getenv("PATH"), "CARGO_NET_OFFLINE=true", "CARGO_HOME=" + t.TempDir()}
@@ -55,7 +52,7 @@ func (s suite) buildRust(t *testing.T, c libraryCase) program {
 	servicetest.WriteFile(t, loader, "Cargo.toml", manifest)
 	servicetest.WriteFile(t, loader, "case.rs", c.source)
 	copyFile(t, "testdata/frames/loader.rs", loader, "loader.rs")
-	servicetest.Shell{Dir: loader, Env: env}.Run(t, "./build.sh")
+	servicetest.Shell{Dir: loader, Env: env}.Run(t, "./build.sh", arguments...)
 
 	native := t.TempDir()
 	servicetest.WriteFile(t, native, "Cargo.toml", nativeManifest+dependencies)
@@ -68,6 +65,19 @@ func (s suite) buildRust(t *testing.T, c libraryCase) program {
 		loader:    filepath.Join(loader, "loader.wasm"),
 		reference: s.native(filepath.Join(native, "target/debug/native")),
 	}
+}
+
+// rustToolchain returns the directory of a case's cargo, and the arguments for build.sh.
+// Only Debian's Rust has the template's target, because conda-forge has no standard library for WASI.
+func rustToolchain(t *testing.T, c libraryCase) (dir string, arguments []string) {
+	if !c.currentRust {
+		return filepath.Dir(prereq.Program(t, "/usr/bin/cargo", "install the package cargo")), nil
+	}
+	dir = os.Getenv("COCACHE_TEST_CURRENT_RUST")
+	if dir == "" {
+		prereq.Missing(t, "a current Rust", "set COCACHE_TEST_CURRENT_RUST")
+	}
+	return dir, []string{"--target", "wasm32-unknown-unknown"}
 }
 
 // pinnedCrates returns the dependencies of a case, after checking that each is pinned and installed.

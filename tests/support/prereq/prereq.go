@@ -46,8 +46,10 @@ func Node(t testing.TB) string {
 func Rust(t testing.TB) {
 	t.Helper()
 	Program(t, "cargo", "install the package cargo")
-	if exec.Command("sh", "-c", `test -d "$(rustc --print target-libdir --target wasm32-unknown-unknown)"`).Run() != nil {
-		Missing(t, "Rust for WebAssembly", "run rustup target add wasm32-unknown-unknown")
+	const hasTargets = `has() { test -d "$(rustc --print target-libdir --target $1)"; }
+		has wasm32-unknown-unknown && { has wasm32-wasip1 || has wasm32-wasi; }`
+	if exec.Command("sh", "-c", hasTargets).Run() != nil {
+		Missing(t, "Rust for WebAssembly", "run rustup target add wasm32-wasip1 wasm32-unknown-unknown")
 	}
 	if found, _ := filepath.Glob("/usr/share/cargo/registry/serde_json-*"); len(found) == 0 {
 		Missing(t, "Debian's crates", "install the package librust-serde-json-dev")

@@ -14,7 +14,7 @@ fn load(key: &[u8], _ctx: &Context) -> cocache::Result {
         return Ok(absent());
     }
     let id = std::str::from_utf8(key)?;
-    let api = cocache::setting("api").ok_or_else(|| error("", "the setting api is missing"))?;
+    let api = cocache::setting("api").ok_or("the setting api is missing")?;
 
     // The service replaces the placeholder, so the module never sees the secret.
     let response = cocache::fetch(Request {

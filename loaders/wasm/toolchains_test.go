@@ -1,0 +1,72 @@
+package wasm
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+func wantRefusal(t *testing.T, module []byte, remedy string) {
+	t.Helper()
+	_, err := Open(t.Context(), Spec{Module: module, Capabilities: quiet()})
+	if err == nil || !strings.Contains(err.Error(), remedy) {
+		t.Errorf("got %v, want %q", err, remedy)
+	}
+}
+
+// TestExtismEntries has a plug-in of another toolchain, which exports _start and works.
+func TestGoPluginBuiltAsCommandIsRefused(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "plugin.wasm")
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", file, ".")
+	cmd.Dir = "extism/testdata/go"
+	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("build the plug-in: %v\n%s", err, output)
+	}
+	module, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantRefusal(t, module, "-buildmode=c-shared")
+}
+
+func TestWasmBindgenIsRefusedWithRemedy(t *testing.T) {
+	for _, f := range []imported{
+		{module: "__wbindgen_placeholder__", name: "__wbindgen_describe"},
+		{module: "./loader_bg.js", name: "__wbg_getTime_cb82adb2556ed13e"},
+	} {
+		module := good()
+		module.imports = []imported{{module: "env", name: "unknown"}, f}
+		wantRefusal(t, module.bytes(), "wasm32-wasip1")
+	}
+}
+
+func TestStrippedRustPanicSaysHowToGetAStack(t *testing.T) {
+	l := mustOpen(t, Spec{Module: built(t, "rust"), Capabilities: quiet()})
+	_, err := l.Load(t.Context(), loader.Request{Key: "crash"})
+	if e, ok := errors.AsType[*loader.Error](err); !ok || !strings.Contains(e.Stack, `strip = "debuginfo"`) {
+		t.Errorf("got %#v", err)
+	}
+}
+
+func TestDemangleRust(t *testing.T) {
+	const hash = "h0123456789abcdef"
+	for name, want := range map[string]string{
+		"_ZN6loader4load17" + hash + "E":                               "loader::load",
+		"_ZN6loader4load28_$u7b$$u7b$closure$u7d$$u7d$17" + hash + "E": "loader::load::{{closure}}",
+		"_$LT$loader..User$u20$as$u20$a..B$GT$::f::" + hash:            "<loader::User as a::B>::f",
+		"_ZN99short17" + hash + "E":                                    "_ZN99short17" + hash + "E",
+		"_ZNshort17" + hash + "E":                                      "_ZNshort17" + hash + "E",
+		"main.(*T).load..func1":                                        "main.(*T).load..func1",
+	} {
+		if got := demangleRust(name); got != want {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}
