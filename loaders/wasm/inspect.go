@@ -36,6 +36,10 @@ const (
 	WASI ABI = "wasi"
 )
 
+// goNotInitialized is what Go's runtime prints if an export is called before the runtime has started.
+// It identifies Go's toolchain even in a stripped module.
+const goNotInitialized = "runtime: wasmexport function called before runtime initialization"
+
 // settleABI finds out which ABI a module has, and refuses one that does not fit
 // into it.
 func (s *Spec) settleABI(m *gate.Module) (err error) {
@@ -46,6 +50,12 @@ func (s *Spec) settleABI(m *gate.Module) (err error) {
 	}
 	switch s.ABI {
 	case Extism:
+		// The plug-ins of other toolchains may export _start, and work without a call of it.
+		if !s.isCommand() && hasExport(m, commandEntry) && hasExport(m, s.Entry) &&
+			bytes.Contains(s.Module, []byte(goNotInitialized)) {
+			return errors.New("the Go plug-in was built as a command (it exports _start), so its other exports cannot run; " +
+				"build it with -buildmode=c-shared")
+		}
 		return inspectEntry(m, s.Entry)
 	case WASI:
 		return inspectExports(m.Exports, []export{{commandEntry, true, gate.Signature{}}})
@@ -109,19 +119,9 @@ func inspectNative(m *gate.Module) error {
 	return inspectExports(m.Exports, exports())
 }
 
-// goNotInitialized is what Go's runtime prints if an export is called before the runtime has started.
-// It identifies Go's toolchain even in a stripped module.
-const goNotInitialized = "runtime: wasmexport function called before runtime initialization"
-
 // inspectEntry checks the entry function of an Extism plug-in, which may return a
 // status code or nothing.
 func inspectEntry(m *gate.Module, entry string) error {
-	// The plug-ins of other toolchains may export _start, and work without a call of it.
-	if entry != commandEntry && hasExport(m, commandEntry) && hasExport(m, entry) &&
-		bytes.Contains(m.Binary, []byte(goNotInitialized)) {
-		return errors.New("the Go plug-in was built as a command (it exports _start), so its other exports cannot run; " +
-			"build it with -buildmode=c-shared")
-	}
 	withStatus := gate.Signature{Results: []byte{i32}}
 	var candidates []string
 	for _, f := range m.Exports {

@@ -61,6 +61,8 @@ func TestGoLoaderWithNetHTTP(t *testing.T) {
 		call own:`+origin.URL+` | grep 'no sockets; add import _ "github.com/cocache/cocache/sdk/wasm/nethttp"'
 		call own:https://api.invalid | grep 'no sockets'
 		call https://api.invalid | grep -e '--allow ORIGIN'
+		call zone | grep 'unknown time zone Europe/Berlin.*time/tzdata'
+		cocache-run loader check loader.wasm 2>&1 | grep 'uses time.LoadLocation'
 		test "$compiled" = "$(find ../modules -type f | xargs ls -i)"`)
 }
 
