@@ -13,6 +13,9 @@ const rustPrelude = `set -ex
 	says() { cocache-run loader call loader.wasm --codec string --timeout 20s "$1" 2>&1 | tee /dev/stderr | grep -F -e "$2"; }
 	`
 
+// unoptimized makes release builds faster.
+const unoptimized = "export CARGO_PROFILE_RELEASE_LTO=false CARGO_PROFILE_RELEASE_OPT_LEVEL=0"
+
 // runRust runs a script in an empty directory. $testdata has its Rust files.
 func runRust(t *testing.T, script string) {
 	t.Helper()
@@ -35,7 +38,8 @@ func requireCurrentRust(t *testing.T) {
 func TestRustTemplateWithCurrentRust(t *testing.T) {
 	t.Parallel()
 	requireCurrentRust(t)
-	runRust(t, `cocache-run loader new users --template rust; cd users
+	runRust(t, unoptimized+`
+		cocache-run loader new users --template rust; cd users
 		export PATH=$COCACHE_TEST_CURRENT_RUST:$PATH
 		./build.sh 2>&1 | grep 'rustup target add wasm32-wasip1'; test ! -e loader.wasm
 		sed -i s/wasm32-wasip1/wasm32-unknown-unknown/ .cargo/config.toml
@@ -70,7 +74,7 @@ func TestOrdinaryRust(t *testing.T) {
 
 func TestRustBuildScript(t *testing.T) {
 	t.Parallel()
-	runRust(t, `export CARGO_PROFILE_RELEASE_LTO=false
+	runRust(t, unoptimized+`
 		cocache-run loader new users --template rust; cd users
 		sed -i /^serde_json/d Cargo.toml; cp $testdata/flags.rs loader.rs
 
@@ -93,7 +97,8 @@ func TestRustBuildScript(t *testing.T) {
 func TestReleasedRustProjectBuildsAfterUpdate(t *testing.T) {
 	t.Parallel()
 	requireCurrentRust(t)
-	runRust(t, `release=`+released.Version("0.5.0").Source(t)+`
+	runRust(t, unoptimized+`
+		release=`+released.Version("0.5.0").Source(t)+`
 		export PATH=$COCACHE_TEST_CURRENT_RUST:$PATH
 		cp -R $release/host/author/templates/rust/. $release/sdk/rust/cocache.rs $testdata/released.rs .; chmod -R u+w .
 		sed -i s/PROJECT_NAME/users/ Cargo.toml; echo 'pub mod released;' >>loader.rs
