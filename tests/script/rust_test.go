@@ -83,7 +83,8 @@ func TestRustBuildScript(t *testing.T) {
 		says clock 'build the module for WASI'
 		echo 'rustflags = "--cfg flag"' >>.cargo/config.toml
 		./build.sh --profile dev; says key 'flag true, WASI true, debug true'
-		./build.sh --target="$(rustc -vV | sed -n 's/host: //p')" 2>&1 | grep 'cargo built no Wasm module'
+		sed -i s/cdylib/rlib/ Cargo.toml; ./build.sh 2>&1 | grep 'cargo built no Wasm module'
+		sed -i s/rlib/cdylib/ Cargo.toml
 
 		# Two projects with a renamed library write the same file in a shared directory.
 		export CARGO_TARGET_DIR="$PWD/../shared target"
@@ -101,7 +102,7 @@ func TestReleasedRustProjectBuildsAfterUpdate(t *testing.T) {
 		release=`+released.Version("0.5.0").Source(t)+`
 		export PATH=$COCACHE_TEST_CURRENT_RUST:$PATH
 		cp -R $release/host/author/templates/rust/. $release/sdk/rust/cocache.rs $testdata/released.rs .; chmod -R u+w .
-		sed -i s/PROJECT_NAME/users/ Cargo.toml; echo 'pub mod released;' >>loader.rs
+		sed -i s/PROJECT_NAME/users/ Cargo.toml loader.test.yaml; echo 'pub mod released;' >>loader.rs
 		sh build.sh
 		cocache-run loader update | grep cocache.rs
 		sh build.sh; cocache-run loader test`)

@@ -5,7 +5,7 @@ cocache::handle!(load);
 
 fn load(key: &[u8], _ctx: &cocache::Context) -> cocache::Result {
     if key == b"clock" {
-        std::time::SystemTime::now();
+        let _ = std::time::SystemTime::now();
     }
     let (flag, wasi, debug) = (cfg!(flag), cfg!(target_os = "wasi"), cfg!(debug_assertions));
     Ok(cocache::value(format!("flag {flag}, WASI {wasi}, debug {debug}")))
