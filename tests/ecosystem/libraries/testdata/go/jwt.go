@@ -1,3 +1,4 @@
+//case:arm64
 //case:key ada
 //case:key Zoë <zoe@example.com>
 

@@ -1,4 +1,5 @@
 //case:ci
+//case:arm64
 //case:current-rust
 //case:crate chrono = { version = "=0.4.23", default-features = false, features = ["std"] }
 //case:key 1790000000

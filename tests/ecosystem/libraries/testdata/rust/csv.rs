@@ -1,4 +1,5 @@
 //case:crate csv = "=1.1.6"
+//case:arm64
 //case:key Ada;"Lovelace; Countess";1815
 //case:key "say ""hi""";ü,ö;
 

@@ -1,5 +1,6 @@
 //case:crate hmac = "=0.12.1"
 //case:crate sha2 = "=0.10.5"
+//case:arm64
 //case:key secret
 //case:key another secret, with ü
 

@@ -1,4 +1,5 @@
 //case:ci
+//case:arm64
 //case:crate miniz_oxide = "=0.6.2"
 //case:key 1
 //case:key 6

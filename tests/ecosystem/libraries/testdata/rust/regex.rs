@@ -1,4 +1,5 @@
 //case:crate regex = "=1.7.1"
+//case:arm64
 //case:key (?i)\b[a-m]\w+
 //case:key \p{Lu}\p{Ll}{3,}
 
