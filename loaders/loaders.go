@@ -65,6 +65,9 @@ type Spec struct {
 	Modules   *wasm.Library // compiled modules, shared; nil: the loader's own
 	Lines     bool          // a module's traps name lines of its source: for its author, not for a service
 
+	// CompileTimeout is that of wasm.Spec.
+	CompileTimeout time.Duration
+
 	// Worker is the command line of a process that runs scripts.
 	Worker  []string
 	Scripts *js.Library // of loaders that are opened together; nil: there are no others
@@ -192,7 +195,7 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 		return wasm.Open(ctx, wasm.Spec{Name: s.Name, Module: s.Source, SHA256: s.SHA256, Timeout: s.Limits.Timeout,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			MaxFuel: s.MaxFuel, ABI: wasm.ABI(s.ABI), Entry: s.Entry, Isolation: wasm.Isolation(s.Isolation), Lines: s.Lines, Library: s.Modules,
-			Budget: s.Supervisor.Budget(), CPU: s.CPU, Capabilities: granted})
+			CompileTimeout: s.CompileTimeout, Budget: s.Supervisor.Budget(), CPU: s.CPU, Capabilities: granted})
 	case JS:
 		return js.Open(ctx, js.Spec{Name: s.Name, LocalName: s.LocalName, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
 			Isolation: js.Isolation(s.Isolation), Worker: s.Worker, Library: s.Scripts, Unconfined: unconfined(s),

@@ -97,11 +97,12 @@ func flush(ctx context.Context, tracer *tracing.Tracer) {
 }
 
 // openFailed gives a loader that cannot run, or a Redis that must not have what is
-// kept there, the exit code of a refused configuration, unless a signal cut it short.
+// kept there, the exit code of a refused configuration, unless a signal cut it short
+// or a restart may help.
 func openFailed(ctx context.Context, err error) error {
 	var broken *loading.Error
 	var evicts *host.EvictionError
-	if ctx.Err() == nil && (errors.As(err, &broken) || errors.As(err, &evicts)) {
+	if ctx.Err() == nil && (errors.As(err, &broken) && !broken.Transient || errors.As(err, &evicts)) {
 		return &exit{exitConfig, err}
 	}
 	return err

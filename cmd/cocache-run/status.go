@@ -39,6 +39,9 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 			rows = append(rows, "warning: "+warning)
 		}
 	}
+	if status.WasmInterpreted != "" {
+		rows = append(rows, "warning: Wasm modules are interpreted, which is many times slower: "+status.WasmInterpreted)
+	}
 	rows = append(rows, memory.rows(status)...)
 	if status.Region != nil {
 		rows = append(rows, regionRows(status.Region)...)

@@ -42,6 +42,8 @@ type Status struct {
 	Configuration Configuration `json:"configuration"`
 	// Tenant is the tenant that the request's token belongs to, if any.
 	Tenant string `json:"tenant,omitempty"`
+	// WasmInterpreted says why this instance interprets Wasm modules. It is empty if it compiles them.
+	WasmInterpreted string `json:"wasmInterpreted,omitempty"`
 	// Replication is nil unless a database has a replication section.
 	Replication *Replication `json:"replication,omitempty"`
 	// Region is nil without a region section.

@@ -40,7 +40,7 @@ func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, li
 		}
 	}
 	if len(faults.Faults) > 0 {
-		return &Error{faults}
+		return &Error{Faults: faults}
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 	if ns.Code().Uploaded {
 		s, err = o.compileAndOpen(ctx, ns, limits, o.uploadCompilers, opening{check: true})
 	} else {
-		s, err = o.open(ctx, ns, opening{modules: o.modules, check: true})
+		s, err = o.open(ctx, ns, opening{modules: o.modules, check: true, compileTimeout: limits.CompileTimeout})
 	}
 	if err != nil {
 		return err

@@ -30,7 +30,8 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 		return nil, err
 	}
 	defer release()
-	return o.open(ctx, ns, opening{modules: o.modules}) // a script is compiled by its workers
+	// A script is compiled by its workers.
+	return o.open(ctx, ns, opening{modules: o.modules, compileTimeout: limits.CompileTimeout})
 }
 
 // compileAndOpen lets a child process compile the code before this process looks at it.
@@ -60,6 +61,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		return nil, err
 	}
 	how.modules = wasm.NewLibrary(job.CacheDir)
+	how.compileTimeout = limits.CompileTimeout
 	return o.open(ctx, ns, how)
 }
 

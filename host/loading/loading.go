@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,22 +27,41 @@ import (
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/machinecode"
 	"github.com/cocache/cocache/internal/moduledir"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/wasm"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// Error: loaders cannot run, which is a fault of the configuration.
+// Error: loaders cannot run, which is a fault of the configuration unless it is Transient.
 type Error struct {
 	// Faults has one for each of them, where the configuration names it.
 	Faults *config.Error
+	// Transient reports that each of them only ran out of time or of the host's resources, as on
+	// a busy machine. The same configuration may work later.
+	Transient bool
 }
 
-func (e *Error) Error() string { return "failed to open loaders\n" + e.Faults.Error() }
+func (e *Error) Error() string {
+	if e.Transient {
+		return "failed to open loaders, possibly because the machine is busy\n" + e.Faults.Error()
+	}
+	return "failed to open loaders\n" + e.Faults.Error()
+}
+
 func (e *Error) Unwrap() error { return e.Faults }
+
+// isPermanent reports whether err is a failure that an idle machine would have too.
+func isPermanent(err error) bool {
+	if e, ok := errors.AsType[*loader.Error](err); ok && e.Kind == loader.TimedOut {
+		return false
+	}
+	return err != nil && !errors.Is(err, loader.ErrHostResources) && !errors.As(err, new(*cache.OverloadedError))
+}
 
 // Opener opens loaders. What it has compiled it keeps for the next one that needs it, and
 // for the next start.
@@ -61,6 +81,8 @@ type Opener struct {
 	reportCPU   func(tenant string, cpu time.Duration) // may be nil
 
 	opened, wanted atomic.Int64 // loaders of the last Open
+
+	interpreterWarning sync.Once
 }
 
 // NewOpener is one whose loaders' lines go to log. worker is the command line of a process
@@ -91,7 +113,7 @@ func (o *Opener) Start(ctx context.Context, cfg *config.Config) (Sources, error)
 }
 
 func (o *Opener) sources(ctx context.Context, cfg *config.Config, open Sources, patient bool) (Sources, error) {
-	found, errs := o.openAll(ctx, cfg.Namespaces, open, patient)
+	found, errs := o.openAll(ctx, cfg, open, patient)
 	sources, faults := Sources{}, &config.Error{Files: cfg.Files}
 	for i, ns := range cfg.Namespaces {
 		if errs[i] != nil {
@@ -108,7 +130,7 @@ func (o *Opener) sources(ctx context.Context, cfg *config.Config, open Sources, 
 	case ctx.Err() != nil: // which no loader is to blame for
 		return nil, errors.Join(fmt.Errorf("open loaders: %w", context.Cause(ctx)), sources.Abandon(open))
 	}
-	return nil, errors.Join(&Error{faults}, sources.Abandon(open))
+	return nil, errors.Join(&Error{Faults: faults, Transient: !slices.ContainsFunc(errs, isPermanent)}, sources.Abandon(open))
 }
 
 // maxPluginStarts is the number of process plug-ins that are opened at once. They have
@@ -117,7 +139,8 @@ const maxPluginStarts = 32
 
 // openAll answers a source or an error for each namespace with code; as many are opened side
 // by side as there are processors.
-func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, open Sources, patient bool) ([]*Source, []error) {
+func (o *Opener) openAll(ctx context.Context, cfg *config.Config, open Sources, patient bool) ([]*Source, []error) {
+	namespaces := cfg.Namespaces
 	found, errs := make([]*Source, len(namespaces)), make([]error, len(namespaces))
 	var wanted []int
 	for i, ns := range namespaces {
@@ -131,7 +154,7 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 	}
 	o.opened.Store(0)
 	o.wanted.Store(int64(len(wanted)))
-	scripts := &js.Library{}
+	how := opening{modules: o.modules, scripts: &js.Library{}, patient: patient, compileTimeout: cfg.Deploy.CompileTimeout}
 	if o.supervisor != nil {
 		defer o.supervisor.CloseCheckers()
 	}
@@ -145,7 +168,7 @@ func (o *Opener) openAll(ctx context.Context, namespaces []config.Namespace, ope
 		}
 		running.Go(func() {
 			slots <- struct{}{}
-			found[i], errs[i] = o.open(ctx, namespaces[i], opening{modules: o.modules, scripts: scripts, patient: patient})
+			found[i], errs[i] = o.open(ctx, namespaces[i], how)
 			o.opened.Add(1)
 			<-slots
 		})
@@ -160,6 +183,8 @@ type opening struct {
 	scripts *js.Library // nil unless many loaders are opened together
 	patient bool        // a program that fails is started again
 	check   bool        // the loader will not serve
+
+	compileTimeout time.Duration // 0 without a deploy section, which selects the same default
 }
 
 func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*Source, error) {
@@ -173,6 +198,10 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
+	spec.CompileTimeout = how.compileTimeout
+	if spec.Engine == loaders.Wasm {
+		o.interpreterWarning.Do(o.warnIfInterpreted)
+	}
 	spec.BehindHTTPCache = !how.check
 	if spec.HTTP != nil {
 		spec.HTTP.Buffers = o.resources().Of(ns).Buffers
@@ -200,6 +229,12 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 		return nil, err
 	}
 	return s, nil
+}
+
+func (o *Opener) warnIfInterpreted() {
+	if reason := machinecode.Unavailable(); reason != nil {
+		o.log.Warn("Wasm modules are interpreted, which is many times slower", "reason", reason)
+	}
 }
 
 // Abandon closes those that are not among open: their configuration will not serve.

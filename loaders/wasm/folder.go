@@ -23,7 +23,7 @@ const (
 	keptBytes = 2 << 30
 	// inUse is how long nothing is removed that was just asked for: it may be compiled
 	// right now, here or in another process.
-	inUse = 2 * compileTimeout
+	inUse = 2 * defaultCompileTimeout
 )
 
 // folder keeps what was compiled from one start to the next, for any number of

@@ -6,8 +6,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/cocache/cocache/loaders/wasm/gate"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
 )
 
 // Library holds compiled modules for all loaders that run them: each is compiled
@@ -39,8 +42,11 @@ func NewLibrary(dir string) *Library {
 }
 
 // borrow answers the program of a module, compiled now if nobody uses it yet.
-// Who got one gives it back.
-func (l *Library) borrow(ctx context.Context, module []byte, digest string, o gate.Options) (*program, func() error, error) {
+// Who got one gives it back. Each caller waits for its own CompileTimeout, and
+// the compiler stops when the last one has given up.
+func (l *Library) borrow(ctx context.Context, spec *Spec) (*program, func() error, error) {
+	module, digest := spec.Module, spec.SHA256
+	o := gate.Options{Lines: spec.Lines}
 	if digest == "" {
 		sum := sha256.Sum256(module)
 		digest = hex.EncodeToString(sum[:])
@@ -67,6 +73,11 @@ func (l *Library) borrow(ctx context.Context, module []byte, digest string, o ga
 	case <-s.ready:
 	case <-ctx.Done():
 		return nil, nil, errors.Join(ctx.Err(), giveBack())
+	case <-time.After(spec.CompileTimeout):
+		return nil, nil, errors.Join(&loader.Error{
+			Kind: loader.TimedOut, Limit: "deploy.compile-timeout", Value: units.DurationText(spec.CompileTimeout),
+			Message: "compiling the module took too long",
+		}, giveBack())
 	}
 	if !ok {
 		l.folder.clean()

@@ -25,7 +25,6 @@ import (
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/extism"
-	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -38,6 +37,8 @@ const (
 	DefaultMaxMemory    = 64 << 20
 	DefaultMaxInstances = 8
 	DefaultMaxOutput    = 8 << 20
+
+	defaultCompileTimeout = 2 * time.Minute
 )
 
 const (
@@ -56,6 +57,8 @@ type Spec struct {
 	// Timeout bounds one call of the guest, the start of a fresh instance
 	// included; 0 is DefaultTimeout.
 	Timeout time.Duration
+	// CompileTimeout bounds the compilation of Module; 0 is two minutes.
+	CompileTimeout time.Duration
 	// MaxMemory bounds the linear memory of one instance, in bytes; it is
 	// rounded down to pages of 64 KiB. 0 is DefaultMaxMemory.
 	MaxMemory int64
@@ -97,7 +100,7 @@ type Loader interface {
 // Open compiles the module and starts it once, so that a broken one is refused
 // here and not at the first reader. Its errors are about the module or the
 // Spec, say what to change, and are *loader.Error when the module's own code
-// failed while it started.
+// failed while it started, or when CompileTimeout has passed.
 func Open(ctx context.Context, spec Spec) (Loader, error) {
 	if err := spec.complete(); err != nil {
 		return nil, fmt.Errorf("open wasm module %s: %w", spec.Name, err)
@@ -110,7 +113,7 @@ func Open(ctx context.Context, spec Spec) (Loader, error) {
 }
 
 func open(ctx context.Context, spec Spec) (Loader, error) {
-	program, giveBack, err := spec.Library.borrow(ctx, spec.Module, spec.SHA256, gate.Options{Lines: spec.Lines})
+	program, giveBack, err := spec.Library.borrow(ctx, &spec)
 	if err != nil {
 		return nil, err
 	}
@@ -143,13 +146,14 @@ func open(ctx context.Context, spec Spec) (Loader, error) {
 	return l, nil
 }
 
-// maxStack is the room for a guest's calls: an eighth of what its memory may
+// maxStack is the room for a guest's calls: a quarter of what its memory may
 // have, and enough for any program that is not recursive.
-func maxStack(memory int64) int32 { return int32(min(max(memory/8, 1<<20), 64<<20)) }
+func maxStack(memory int64) int32 { return int32(min(max(memory/4, 1<<20), 64<<20)) }
 
 // complete fills in the defaults and refuses what makes no sense.
 func (s *Spec) complete() error {
 	s.Timeout = cmp.Or(s.Timeout, DefaultTimeout)
+	s.CompileTimeout = cmp.Or(s.CompileTimeout, defaultCompileTimeout)
 	s.MaxMemory = cmp.Or(s.MaxMemory, DefaultMaxMemory)
 	s.MaxOutput = cmp.Or(s.MaxOutput, DefaultMaxOutput)
 	s.Isolation = cmp.Or(s.Isolation, Pooled)

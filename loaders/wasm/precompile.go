@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
-	"github.com/cocache/cocache/loaders/wasm/gate"
 )
 
 // Precompile validates a module and compiles it into the directory of spec.Library, where a later
@@ -21,7 +19,7 @@ func precompile(ctx context.Context, spec *Spec) error {
 	if err := spec.complete(); err != nil {
 		return err
 	}
-	program, release, err := spec.Library.borrow(ctx, spec.Module, spec.SHA256, gate.Options{Lines: spec.Lines})
+	program, release, err := spec.Library.borrow(ctx, spec)
 	if err != nil {
 		return err
 	}

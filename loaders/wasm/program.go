@@ -8,7 +8,6 @@ import (
 	"os"
 	"runtime"
 	"sync"
-	"time"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
@@ -31,11 +30,6 @@ type program struct {
 
 	trials sync.Map // the set of trialKeys under which it has started
 }
-
-// compileTimeout bounds the compilation of one module.
-const compileTimeout = time.Minute
-
-var errCompileTimeout = fmt.Errorf("compile module: it took longer than the limit of %v", compileTimeout)
 
 // compile checks a module and compiles it, or finds it in the folder.
 // Nothing of it runs yet.
@@ -65,7 +59,7 @@ func compile(ctx context.Context, f *folder, module []byte, o gate.Options) (p *
 	}
 	p, err = newProgram(ctx, dir, gated)
 	switch {
-	case dir == "" || ctx.Err() != nil || errors.Is(err, errCompileTimeout):
+	case dir == "" || ctx.Err() != nil:
 	case err != nil:
 		// What is in the folder, or that nothing more goes in, is no fault of the
 		// module: it is compiled as if there were none.
@@ -117,8 +111,6 @@ func (p *program) compile(ctx context.Context) (err error) {
 	if err := errors.Join(hostcall.Instantiate(ctx, p.runtime), extism.Instantiate(ctx, p.runtime)); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, compileTimeout, errCompileTimeout)
-	defer cancel()
 	// Several workers look at the context between functions, one does not.
 	p.module, err = p.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, max(2, runtime.GOMAXPROCS(0))), p.gated.Binary)
 	if err != nil && ctx.Err() != nil {

@@ -183,7 +183,8 @@ func (p *Process) prepare(ctx context.Context, id uint64, m wire.Message, action
 		delete(p.loading, id)
 		p.killIfDrained()
 	}()
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, loader.Failf("%s: timed out after %v", action, timeout))
+	late := &loader.Error{Kind: loader.TimedOut, Message: fmt.Sprintf("%s: timed out after %v", action, timeout)}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, late)
 	defer cancel()
 	p.send(ctx, m)
 	select {

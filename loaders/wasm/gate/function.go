@@ -1,6 +1,9 @@
 package gate
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"errors"
+)
 
 // function is one function while it is written anew. Its body stands in a block
 // of its own, which every way out of it leaves, so that the meters can be read
@@ -19,6 +22,7 @@ type function struct {
 	begin    int    // of code in the function as it is written
 	lines    []sourceLine
 	meter
+	flow
 
 	hasScratch bool // it needs scratchLocals
 }
@@ -31,6 +35,10 @@ type block struct {
 	values int    // that a branch to it takes along
 	// paid is the charge that every way to its beginning has passed.
 	paid int
+
+	nesting    int // loops and conditions that are open, with it
+	dominators int // of its first instruction, see flow
+	entries    entries
 }
 
 // rewriteCode writes the code section, the gate's own functions last.
@@ -49,9 +57,14 @@ func (m *module) rewriteCode(own []helper) ([]byte, error) {
 	out := binary.AppendUvarint(nil, uint64(n+len(own)))
 	f := &function{m: m}
 	for i := range n {
+		index := len(m.imports) + i
 		body, err := f.rewrite(r.part(int(r.u32())), m.types[m.functions[i]])
-		if err != nil {
-			return nil, err
+		if e, ok := errors.AsType[*Error](err); ok {
+			return nil, &Error{e.Offset, m.describe(index) + ": " + e.Message}
+		}
+		m.charge(r, index, f)
+		if r.err != nil {
+			return nil, r.err
 		}
 		out = binary.AppendUvarint(out, uint64(len(body)))
 		m.lines.place(f.lines, len(out)+f.begin)
@@ -95,7 +108,7 @@ func (f *function) readLocals() {
 		n := r.u32()
 		r.valueType(r.byte())
 		if total += int(min(n, maxLocals+1)); total > maxLocals {
-			r.failf("a function has more than %d local variables", maxLocals)
+			r.failf("it has more than %d local variables: split the function, or build with optimization", maxLocals)
 		}
 		if r.err != nil {
 			return
@@ -107,6 +120,7 @@ func (f *function) readLocals() {
 // instruction writes one instruction of the guest.
 func (f *function) instruction(i *instruction) {
 	f.count(i)
+	f.follow(i)
 	if l, ok := f.m.lines.take(i.at - f.m.code.base); ok {
 		l.address = uint32(len(f.code))
 		f.lines = append(f.lines, l)
@@ -160,23 +174,30 @@ func (f *function) open(i *instruction) {
 }
 
 func (f *function) push(i *instruction, paid int) {
-	limit := maxNesting
-	if i.op == opBlock {
-		limit = maxBlockNesting
+	outer := f.blocks[len(f.blocks)-1]
+	nesting := outer.nesting
+	if i.op != opBlock {
+		nesting++
 	}
-	if len(f.blocks) >= limit {
-		f.r.failf("blocks are nested more than %d deep", limit)
+	if nesting > maxNesting {
+		f.r.failf("loops and conditions are nested more than %d deep: %s", maxNesting, splitAdvice)
+	}
+	if len(f.blocks) > maxBlockNesting {
+		f.r.failf("blocks are nested more than %d deep: %s", maxBlockNesting, splitAdvice)
 	}
 	if i.number >= 0 {
 		t := f.m.types[i.number]
 		f.carried += len(t.Params) + len(t.Results)
 	}
-	loops := f.blocks[len(f.blocks)-1].loops
+	loops := outer.loops
 	if i.op == opLoop {
 		loops++
 		f.loops = max(f.loops, loops)
 	}
-	f.blocks = append(f.blocks, block{i.op, f.depth, loops, f.m.carried(i), paid})
+	f.blocks = append(f.blocks, block{
+		op: i.op, depth: f.depth, loops: loops, values: f.m.carried(i), paid: paid,
+		nesting: nesting, dominators: f.dominators,
+	})
 	f.depth++
 }
 

@@ -242,17 +242,6 @@ func TestRefused(t *testing.T) {
 	nothing := one(0, func(c *code) { c.with(opLocalGet, 0) }).bytes()
 	huge := binary.AppendUvarint(nil, 1<<32-1)
 	body := func(locals uint32, f func(c *code)) []byte { return one(locals, f).bytes() }
-	nested := func(op opcode, n int) func(c *code) {
-		return func(c *code) {
-			for range n {
-				c.begin(op)
-			}
-			for range n {
-				c.op(opEnd)
-			}
-			c.with(opLocalGet, 0)
-		}
-	}
 	for name, c := range map[string]struct {
 		module []byte
 		want   string
@@ -266,14 +255,12 @@ func TestRefused(t *testing.T) {
 		"sections out of order":   {section(nothing, sectionType, []byte{0}), "section 1 is unknown or out of order"},
 		"an unknown section":      {section(append([]byte{}, header...), 14, nil), "section 14"},
 		"an imported memory":      {section(append([]byte{}, header...), sectionImport, append(appendName(appendName([]byte{1}, "env"), "memory"), 2, 0, 1)), `imports "env.memory", which is not a function`},
+		"compact imports":         {withSection(sectionImport, 1, 1, 'm', 0, 0x7f, 1, 1, 'n', 0, 0), "uses compact imports"},
+		"compact imports, typed":  {withSection(sectionImport, 1, 1, 'm', 0, 0x7e, 0, 0, 1, 1, 'n'), "uses compact imports"},
 		"the gate's own variable": {body(0, func(c *code) { c.with(opLocalGet, 1) }), "unknown local variable 1"},
 		"the gate's own global":   {body(0, func(c *code) { c.with(opGlobalGet, 0) }), "unknown global 0"},
 		"the gate's own function": {body(0, func(c *code) { c.with(opCall, 1) }), "unknown function 1"},
 		"an outer block":          {body(0, func(c *code) { c.with(opBr, 1) }), "unknown branch label 1"},
-		"too many variables":      {body(maxLocals, func(c *code) { c.with(opLocalGet, 0) }), "more than 10000 local variables"},
-		"too deep":                {body(0, nested(opBlock, maxBlockNesting)), "nested more than 4000 deep"},
-		"loops too deep":          {body(0, nested(opLoop, maxNesting)), "nested more than 1000 deep"},
-		"a compiler bomb":         {body(1000, nested(opLoop, 50)), "the module takes too long to compile"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Rewrite(c.module, Options{})

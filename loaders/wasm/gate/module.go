@@ -44,6 +44,10 @@ const (
 	kindMemory
 	kindGlobal
 	kindTag // of exception handling
+
+	// Compact imports list several items of one module, with a type for each or with one for all.
+	kindGroup      kind = 0x7f
+	kindTypedGroup kind = 0x7e
 )
 
 // Signature is a function's type, in the bytes of the binary format.
@@ -109,8 +113,9 @@ type module struct {
 	lasting    bool // see Module
 	lines      lines
 	work       float64 // of the compiler, see limits
-	locals     int     // of all functions
-	entries    int     // of all element segments
+	costliest  costliest
+	locals     int // of all functions
+	entries    int // of all element segments
 
 	writtenSegments int // of data, after joining
 	growsTables     bool
@@ -276,6 +281,9 @@ func (r *reader) checkImportFeatures(k kind) {
 		r.valueType(r.byte())
 	case kindTag:
 		r.unsupported(exceptions)
+	case kindGroup, kindTypedGroup:
+		r.failf("the module uses compact imports, which loaders do not support; " +
+			"run wasm-opt without --all-features, or add --disable-compact-imports")
 	}
 }
 

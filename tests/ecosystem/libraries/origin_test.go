@@ -14,6 +14,7 @@ func startOrigin(t *testing.T) string {
 	mux := http.NewServeMux()
 	mux.Handle("/files/", http.StripPrefix("/files/", http.FileServer(http.Dir("testdata/origin"))))
 	mux.HandleFunc("/echo", echo)
+	mux.HandleFunc("POST /test.Mirror/Reflect", mirror)
 	mux.HandleFunc("/redirect/{status}", func(w http.ResponseWriter, r *http.Request) {
 		status, err := strconv.Atoi(r.PathValue("status"))
 		if err != nil {
@@ -25,6 +26,17 @@ func startOrigin(t *testing.T) string {
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	return server.URL
+}
+
+// mirror is a procedure of the Connect protocol that answers with the request's message.
+func mirror(w http.ResponseWriter, r *http.Request) {
+	message, err := io.ReadAll(r.Body)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	w.Header().Set("Content-Type", r.Header.Get("Content-Type"))
+	_, _ = w.Write(message)
 }
 
 // echo describes a request. It leaves out the headers that each runtime chooses itself, such as User-Agent.

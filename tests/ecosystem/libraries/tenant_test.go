@@ -39,7 +39,7 @@ var (
 
 	// These errors are what a busy machine can cause.
 	tooSlow = regexp.MustCompile(
-		`timed out|load-timeout|overloaded|deploy\.compile-timeout|took longer than|rollout is incomplete`)
+		`timed out|load-timeout|overloaded|deploy\.compile-timeout|rollout is incomplete`)
 )
 
 // deploy starts a service, and has a tenant deploy a program. It returns a function that reads a key.

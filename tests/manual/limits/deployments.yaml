@@ -15,10 +15,10 @@ limits:
     constant: host/config.maxDeployHistory
     scope: namespace
     beyond: Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`. Fewer versions are kept if their code exceeds half of the storage quota, or an eighth of the embedded store.
-  - name: Time to compile an upload
+  - name: Time to compile an upload, or a Wasm module that the configuration names
     field: deploy.compile-timeout
     scope: request
-    beyond: 422 `invalid-artifact`
+    beyond: 422 `invalid-artifact`. For a configured module, the reload fails, or the start exits with code 1.
   - name: Memory to compile an upload, on Linux
     field: deploy.compile-memory
     scope: request

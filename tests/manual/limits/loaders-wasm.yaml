@@ -9,10 +9,10 @@ limits:
     field: namespaces.*.loader.wasm.max-fuel
     scope: call
     beyond: 502 `loader-limit`
-  - name: Stack, which is an eighth of `max-memory` and at least 1 MiB
+  - name: Stack, which is a quarter of `max-memory` and at least 1 MiB
     value: 64MiB
     source: loaders/wasm/open.go
-    text: min(max(memory/8, 1<<20), 64<<20)
+    text: min(max(memory/4, 1<<20), 64<<20)
     scope: call
     beyond: 502 `loader-limit`
   - name: Size of a request to an origin, with its body
@@ -68,15 +68,19 @@ limits:
     constant: loaders/wasm/gate.maxInstructions
     scope: function
     beyond: The module is refused.
+  - name: Blocks, branches, calls and instructions that can trap, such as memory accesses
+    constant: loaders/wasm/gate.maxCostly
+    scope: function
+    beyond: The module is refused.
   - name: Local variables and parameters
     constant: loaders/wasm/gate.maxLocals
     scope: function
     beyond: The module is refused.
-  - name: Nesting of loops and conditions, including the plain blocks around them
+  - name: Nesting of loops and conditions
     constant: loaders/wasm/gate.maxNesting
     scope: function
     beyond: The module is refused.
-  - name: Nesting of plain blocks
+  - name: Nesting of all blocks
     constant: loaders/wasm/gate.maxBlockNesting
     scope: function
     beyond: The module is refused.
@@ -87,4 +91,4 @@ limits:
   - name: Estimated microseconds of compilation for complex functions
     constant: loaders/wasm/gate.maxWork
     scope: module
-    beyond: The module is refused. Split functions that have many branches, loops or local variables.
+    beyond: The module is refused. The error names the most complex function.

@@ -49,7 +49,8 @@ type Job struct {
 // request is what the child reads.
 type request struct {
 	Job
-	Memory int64 // Limits.Memory
+	Timeout time.Duration // Limits.Timeout
+	Memory  int64         // Limits.Memory
 }
 
 // Limits bound the child process.
@@ -105,7 +106,7 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 			cancel(outOfMemory)
 		}
 	})
-	_ = gob.NewEncoder(stdin).Encode(request{job, limits.Memory}) // if the child is gone, Wait says why
+	_ = gob.NewEncoder(stdin).Encode(request{job, limits.Timeout, limits.Memory}) // if the child is gone, Wait says why
 	err = cmd.Wait()
 	watched.Close(cmd.ProcessState)
 	close(exited)
@@ -144,7 +145,7 @@ func Serve(in io.Reader, out io.Writer) error {
 	var err error
 	if job.Wasm {
 		err = wasm.Precompile(context.Background(), wasm.Spec{Name: job.Name, Module: job.Code, ABI: wasm.ABI(job.ABI), Entry: job.Entry,
-			Library: wasm.NewLibrary(job.CacheDir)})
+			Library: wasm.NewLibrary(job.CacheDir), CompileTimeout: job.Timeout})
 	} else {
 		_, err = guest.Compile(job.Name, job.Code)
 	}

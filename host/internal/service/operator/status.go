@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/internal/machinecode"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -22,6 +23,9 @@ func (o *Operator) Status(ctx context.Context) admin.Status {
 		Redis:         admin.Redis{Up: redisErr == nil, Embedded: view.Config.Redis.Embedded()},
 		Subscription:  admin.Subscription{Up: subscribed},
 		Configuration: admin.Configuration{Generation: view.Generation, Since: view.Since, Digest: self.ConfigDigest},
+	}
+	if reason := machinecode.Unavailable(); reason != nil {
+		status.WasmInterpreted = reason.Error()
 	}
 	if last := o.Reloader.Last(); last != nil {
 		status.Configuration.LastReload = &admin.Reload{At: last.At, OK: last.Err == nil, Errors: faultsOf(last.Err)}

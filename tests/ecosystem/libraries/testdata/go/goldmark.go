@@ -1,6 +1,3 @@
-// The module starts with a max-memory of 128MiB, which gives it a larger stack.
-//
-//case:refused max-memory = 64MiB: stack overflow
 //case:key article.md
 //case:key table.md
 
