@@ -44,12 +44,12 @@ func TestStartThatTimesOutMayBeRepeated(t *testing.T) {
 		code                       int
 		want                       string
 	}{
-		"compilation": {"1ms", module("large", "1m", writeCommand(t, strings.Repeat(emptyBlock, 5000), false)),
+		"compilation": {"1ms", module("large", "20s", writeCommand(t, strings.Repeat(emptyBlock, 5000), false)),
 			exitFailed, "deploy.compile-timeout = 1ms"},
 		"module": {"1m", slowStart, exitFailed, "loader.limits.timeout = 10ms"},
 		"script": {"1m", "slow: { loader: { js: { inline: 'for (;;); export default () => 1', isolation: trusted }, " +
 			"limits: { timeout: 10ms } } }", exitFailed, "loader.limits.timeout = 10ms"},
-		"beside a broken loader": {"1m", slowStart + module("broken", "1m", writeCommand(t, unreachable, true)),
+		"beside a broken loader": {"1m", slowStart + module("broken", "20s", writeCommand(t, unreachable, true)),
 			exitConfig, "unreachable"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -215,11 +215,12 @@ metrics:                                     # Prometheus metrics
   # previous-key: "${OLD_DEPLOY_KEY:-}"      # the key that is being replaced, during a rotation
   ## directory for the disk copy of deployments (default: below $STATE_DIRECTORY or ~/.local/state)
   # dir: /var/lib/cocache
-  # max-bytes: 16MiB                         # maximum size of an upload; a script is also limited to 2MiB
+  # max-bytes: 32MiB                         # maximum size of an upload; a script is also limited to 2MiB
   # max-per-minute: 30                       # maximum deployment attempts per namespace and instance
   # max-history: 10                          # versions kept per namespace, including the live one
-  # compile-timeout: 30s                     # time limit for compiling an upload
-  # compile-memory: 512MiB                   # memory limit for compiling an upload
+  ## time limit for compiling an upload, or a Wasm module that the configuration names
+  # compile-timeout: 2m
+  # compile-memory: 1GiB                     # memory limit for compiling an upload
 
 ## hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins
 # routes:

@@ -31,6 +31,9 @@ func deepBombs() []hostile {
 		bomb("3 times 3,900 nested loops", same(3, function{body: nested(3900, nil)})),
 		bomb("3 times 3,900 nested blocks over 1,000 variables", same(3, function{locals: 1000, body: seq(
 			slices.Repeat(code{opBlock, voidBlock}, 3900), slices.Repeat(code{opEnd}, 3900), used(1000))})),
+		bomb("20,000 nested blocks", same(1, function{body: seq(
+			slices.Repeat(code{opBlock, voidBlock}, 20000), slices.Repeat(code{opEnd}, 20000))})),
+		bomb("90,000 blocks in a row", same(1, function{body: slices.Repeat(block(nil), 90000)})),
 		bomb("50 times 9,000 branches over 100 variables", same(50, function{locals: 100, body: branches(9000)})),
 		bomb("40 br_table of 65,000 labels", same(1, function{body: slices.Repeat(block(labels(65000)), 40)})),
 		bomb("50 times 49,000 labels", same(50, function{body: block(labels(49000))})),

@@ -36,9 +36,9 @@ type block struct {
 	// paid is the charge that every way to its beginning has passed.
 	paid int
 
-	nesting    int // loops and conditions that are open, with it
-	dominators int // of its first instruction, see flow
-	entries    entries
+	nesting int      // loops and conditions that are open, with it
+	start   position // of its first instruction
+	entries entries
 }
 
 // rewriteCode writes the code section, the gate's own functions last.
@@ -196,7 +196,7 @@ func (f *function) push(i *instruction, paid int) {
 	}
 	f.blocks = append(f.blocks, block{
 		op: i.op, depth: f.depth, loops: loops, values: f.m.carried(i), paid: paid,
-		nesting: nesting, dominators: f.dominators,
+		nesting: nesting, start: f.position,
 	})
 	f.depth++
 }

@@ -79,7 +79,9 @@ func TestRefusalNamesTheFunction(t *testing.T) {
 		"blocks in a row":    {0, repeat(20_000, nested(1, block...)...), slow},
 		"blocks in blocks":   {0, nested(maxBlockNesting, block...), slow},
 		"exits in a row":     {1, repeat(12_000, byte(opLocalGet), 0, byte(opBrIf), 0), slow},
-		"one label":          {0, slices.Concat(binary.AppendUvarint([]byte{byte(opBrTable)}, 65_000), make([]byte, 65_001)), slow},
+		"unreachable shortcuts": {0, repeat(10_000, slices.Concat(block, block, []byte{byte(opBr), 0, byte(opBr), 1, byte(opEnd)},
+			nested(1, block...), []byte{byte(opEnd)})...), slow},
+		"one label": {0, slices.Concat(binary.AppendUvarint([]byte{byte(opBrTable)}, 65_000), make([]byte, 65_001)), slow},
 	} {
 		t.Run(name, func(t *testing.T) {
 			module := withBodies(c.locals, nil, c.body, nil)
