@@ -15,12 +15,14 @@ type trialKey struct {
 	fuel      int64
 	abi       ABI
 	isolation Isolation
+	// hasSettings matters because reading an empty environment does not count as using a capability.
+	hasSettings bool
 }
 
 // try starts one instance, to see that it can, unless another loader has done so under the same
 // conditions. The instance is not kept: of many namespaces, few are read soon.
 func (l *single) try(ctx context.Context) error {
-	key := trialKey{l.spec.Timeout, l.spec.MaxMemory, l.spec.MaxFuel, l.spec.ABI, l.spec.Isolation}
+	key := trialKey{l.spec.Timeout, l.spec.MaxMemory, l.spec.MaxFuel, l.spec.ABI, l.spec.Isolation, len(l.spec.Capabilities.Settings) > 0}
 	if _, passed := l.program.trials.Load(key); passed {
 		return nil
 	}

@@ -28,7 +28,7 @@ func (c Context) of(k abi.Key) *Context {
 // Background is true for a refresh that no reader waits for.
 func (c *Context) Background() bool { return c.background }
 
-// Deadline is when the host ends the call.
+// Deadline is the earliest time at which the host ends the call. Waiting for the CPU postpones that end.
 func (c *Context) Deadline() time.Time { return c.deadline }
 
 // PreviousVersion is the version of the value that is being replaced, 0 when it

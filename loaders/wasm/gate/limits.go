@@ -47,10 +47,12 @@ const splitAdvice = "split the function, or build with less inlining"
 // module's size. The factors are measured.
 func (f *function) work() float64 {
 	locals := float64(f.locals)
-	merged := float64(max(f.branches, f.blockCount)) * locals // variables, where ways meet
+	joins := float64(max(f.branches, f.blockCount))
+	merged := joins * locals // variables, where ways meet
 	looped := float64(f.loops) * locals
-	return 2*float64(f.carried) + 0.0015*float64(f.callCount)*float64(f.total) +
-		0.06*float64(f.walked) + 0.0066*float64(f.pairs) +
+	// Release 0.5.0 used the second estimate, so the modules that it accepts must not pay more.
+	walking := min(0.06*float64(f.walked), 0.07*joins*joins)
+	return 2*float64(f.carried) + 0.0015*float64(f.callCount)*float64(f.total) + walking + 0.0066*float64(f.pairs) +
 		0.2*(merged+float64(f.labels)*locals) + 5e-6*merged*merged + 0.015*looped*looped
 }
 

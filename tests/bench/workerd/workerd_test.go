@@ -71,10 +71,11 @@ func TestBesideWorkerd(t *testing.T) {
 	if s.workerd = programs[0]; s.binary == "" {
 		s.binary = harness.Build(t)
 	}
+	prereq.Rust(t)
 	if dir := os.Getenv("COCACHE_TEST_CURRENT_RUST"); dir != "" { // Debian's compiler makes slower modules
 		t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+		t.Setenv("CARGO_BUILD_TARGET", "wasm32-unknown-unknown") // it has no library for WASI
 	}
-	prereq.Rust(t)
 	s.modules = map[string]string{
 		rust:    s.buildModule(t, "rust", "loader.rs", "cp $SOURCE loader.rs"),
 		structs: s.buildModule(t, "rust", "structs.rs", `cp $SOURCE loader.rs; sed -i '/^serde_json/a serde = { version = "1", features = ["derive"] }' Cargo.toml`),
