@@ -12,15 +12,14 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// The plan grants the origin, and leaves the tenant's limits at their defaults. Compiling a module takes
-// seconds even on an idle machine, so repeating it would not get past deploy.compile-timeout on a busy one.
+// The plan grants the origin, and leaves every limit at its default.
 const serviceConfig = `
 version: 1
 listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
 shutdown: { delay: 0s }
-deploy: { key: "%[1]x", dir: state, compile-timeout: 5m }
+deploy: { key: "%[1]x", dir: state }
 auth: { tokens: { operator: { sha256: "%[1]x", scopes: [admin] } } }
 tenants: { plans: { basic: { allow: { http: [%[2]q], networks: [127.0.0.0/8] } } } }
 `
