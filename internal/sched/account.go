@@ -18,9 +18,9 @@ type Account struct {
 	endsSinceStart int
 
 	// See priority.go.
-	usualCost time.Duration
-	turns     uint64
-	lastTurn  uint64 // a serial number
+	costs    costs
+	turns    uint64
+	lastTurn uint64 // a serial number
 }
 
 // AccountOptions describe a loader.

@@ -19,7 +19,7 @@ import (
 
 const (
 	// paceWindow is the least time over which the pace of completions is measured.
-	paceWindow = time.Second
+	paceWindow = 750 * time.Millisecond
 	// The part of its remaining time that a load may be expected to wait. The first is lower, so that
 	// nearly all refusals come before a load has made a request.
 	newLoadShare    = 0.7
@@ -43,6 +43,7 @@ type load struct {
 	deadline time.Time
 	refuse   context.CancelCauseFunc
 	paced    bool
+	isBatch  bool  // a refusal only repeats it
 	task     *Task // the latest; may be nil
 }
 
@@ -56,7 +57,7 @@ func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout ti
 		return run(ctx)
 	}
 	now, maxWait := time.Now(), requests[0].MaxWait
-	l := &load{account: a, deadline: now.Add(max(requests[0].LeaseEnd.Sub(now), timeout))}
+	l := &load{account: a, deadline: now.Add(max(requests[0].LeaseEnd.Sub(now), timeout)), isBatch: maxWait > 0}
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(l.deadline) {
 		l.deadline = deadline
 	}
@@ -86,8 +87,10 @@ func (l *load) enter(now time.Time, isAwaited bool) bool {
 	s, b := l.account.scheduler, &l.account.backlog
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if !b.windowStart.IsZero() {
+		b.review(now) // or a pause in the loads could count as the time between two completions
+	}
 	if b.interval() > 0 && !isAwaited {
-		b.review(now)
 		ahead := 0
 		for _, other := range b.loads {
 			if other.hasPriority() {
@@ -118,7 +121,7 @@ func (l *load) leave(succeeded, completed bool) {
 	defer a.scheduler.mu.Unlock()
 	b.loads = remove(b.loads, l)
 	if succeeded && l.task != nil {
-		a.noteCost(l.task.used)
+		a.costs.add(l.task.used)
 	}
 	if completed {
 		a.endsSinceStart++
@@ -131,6 +134,9 @@ func (l *load) leave(succeeded, completed bool) {
 func (l *load) isQueued() bool {
 	return l.task == nil || l.task.ended || l.task.job.state == waiting
 }
+
+// isRefusable reports false for a batch's load that has started, which could otherwise be repeated without end.
+func (l *load) isRefusable() bool { return !l.isBatch || l.task == nil }
 
 func (l *load) hasPriority() bool { return l.task == nil || l.task.hasPriority() }
 
@@ -146,9 +152,7 @@ func (b *backlog) noteCompletion(now time.Time) {
 }
 
 // interval returns the expected time between two completions, or 0. One stall does not raise it.
-func (b *backlog) interval() time.Duration {
-	return min(b.intervals[0], cmp.Or(b.intervals[1], b.intervals[0]))
-}
+func (b *backlog) interval() time.Duration { return slices.Min(b.intervals[:]) }
 
 func (b *backlog) takesTooLong(ahead int, left time.Duration, share float64) bool {
 	return float64(time.Duration(ahead)*b.interval()) > share*float64(left)
@@ -169,7 +173,7 @@ func (b *backlog) review(now time.Time) {
 	ahead := 0
 	for _, l := range b.loads {
 		switch {
-		case l.isQueued() && b.takesTooLong(ahead, l.deadline.Sub(now), queuedLoadShare):
+		case l.isQueued() && l.isRefusable() && b.takesTooLong(ahead, l.deadline.Sub(now), queuedLoadShare):
 			l.refuse(loader.ErrNotStarted)
 		case l.hasPriority():
 			ahead++

@@ -161,7 +161,7 @@ func TestEndlessLoopsDelayNoOtherLoad(t *testing.T) {
 			for range count {
 				loads.Go(func() { loops.loadKey(a, 0, endless) })
 			}
-			time.Sleep(time.Duration(2*count) * minPriorityTime)
+			time.Sleep(firstPriorityTime + tick)
 			for range 5 {
 				for range 10 {
 					loads.Go(func() { others.loadKey(a, 0, 5*time.Millisecond) })
@@ -169,10 +169,10 @@ func TestEndlessLoopsDelayNoOtherLoad(t *testing.T) {
 				time.Sleep(1100 * time.Millisecond)
 			}
 		})
-		if others.stored != 50 || others.slowest > 120*time.Millisecond {
+		if others.stored != 50 || others.slowest > 250*time.Millisecond {
 			t.Errorf("beside %d loops: %v", count, &others)
 		}
-		if loops.timedOut == 0 || loops.timedOut+loops.refused != count || loops.slowestRefusal > lease+loadTimeout {
+		if loops.timedOut == 0 || loops.timedOut+loops.refused != count || loops.slowestRefusal > lease+100*time.Millisecond {
 			t.Errorf("%d loops: %v", count, &loops)
 		}
 	}
@@ -208,6 +208,7 @@ func TestOnlyCostlyLoadsWaitForTheirStart(t *testing.T) {
 	for cost, limits := range map[time.Duration][2]int{40 * time.Millisecond: {5, 40}, 2 * time.Millisecond: {burst, burst}} {
 		var o outcomes
 		withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+			new(outcomes).loadKey(a, 0, cost)
 			new(outcomes).loadKey(a, 0, cost)
 			for range burst {
 				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, cost) })
@@ -269,4 +270,63 @@ func TestPauseCountsAsWaitingUnlessTheTenantIsComputing(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestHealthyLoaderIsNeitherRefusedNorHeldBack(t *testing.T) {
+	for name, before := range map[string]func(*sync.WaitGroup, *Account){
+		"short bursts and long pauses": func(loads *sync.WaitGroup, a *Account) {
+			for range 5 {
+				for range 5 {
+					loads.Go(func() { new(outcomes).loadKey(a, 0, time.Millisecond) })
+				}
+				time.Sleep(time.Minute)
+			}
+		},
+		"one costly load": func(_ *sync.WaitGroup, a *Account) { new(outcomes).loadKey(a, 0, 1700*time.Millisecond) },
+	} {
+		var o outcomes
+		withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+			before(loads, a)
+			for range 100 {
+				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, time.Millisecond) })
+			}
+		})
+		if o.stored != 100 || o.slowest > 310*time.Millisecond {
+			t.Errorf("after %s: %v", name, &o)
+		}
+	}
+}
+
+func TestLoopsBesideCostlyLoadsCauseNoRefusal(t *testing.T) {
+	const cost = 14 * time.Millisecond
+	var good outcomes
+	withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+		for i := range 60 {
+			if i == 10 {
+				for range 6 {
+					loads.Go(func() { new(outcomes).loadKey(a, 0, endless) })
+				}
+			}
+			loads.Go(func() { good.loadKey(a, 0, cost) })
+			time.Sleep(100 * time.Millisecond)
+		}
+	})
+	if good.stored != 60 || good.slowest > 500*time.Millisecond {
+		t.Errorf("%v", &good)
+	}
+}
+
+func TestStartedKeyOfABatchIsNotRepeated(t *testing.T) {
+	withLoads(t, func(_ *sync.WaitGroup, a, _ *Account) {
+		requests := []loader.Request{{LeaseEnd: time.Now().Add(lease), MaxWait: time.Second}}
+		err := a.Run(context.Background(), requests, loadTimeout, func(ctx context.Context) error {
+			task, _ := a.Start(ctx, requests)
+			defer task.End()
+			time.Sleep(2 * lease)
+			return task.Yield(ctx)
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -45,7 +45,7 @@ func (a *Account) awaitStart(ctx context.Context, maxWait time.Duration) bool {
 	return true
 }
 
-func (a *Account) isPaced() bool { return a.usualCost >= minPacedCost }
+func (a *Account) isPaced() bool { return a.costs.usual >= minPacedCost }
 
 func (a *Account) tryStart() bool {
 	s, now := a.scheduler, time.Now()
@@ -65,6 +65,6 @@ func (a *Account) tryStart() bool {
 		return false
 	}
 	a.endsSinceStart = 0
-	a.pacedUntil = now.Add(ahead + time.Duration(float64(a.usualCost)/(startRate*float64(s.cpus))))
+	a.pacedUntil = now.Add(ahead + time.Duration(float64(a.costs.usual)/(startRate*float64(s.cpus))))
 	return true
 }

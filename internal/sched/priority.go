@@ -3,27 +3,45 @@ package sched
 // This file chooses among a tenant's long computations in this process.
 //
 // If they took equal turns, a burst of them would all finish at its end, or not at all. So a loader's oldest
-// one runs first. That could be an endless loop, so a task loses its priority once it has computed for much
-// longer than is usual. The oldest of all tasks still gets every second turn, because it may just be slow.
+// one runs first. That could be an endless loop, so it loses its priority once it has computed for much longer
+// than is usual. Every second turn then goes to the task that has computed least. It keeps the others,
+// because it may just be slow.
 
-import "time"
-
-const (
-	// A task has priority for minPriorityTime of CPU time, or for priorityFactor times its loader's usual cost.
-	minPriorityTime = 100 * time.Millisecond
-	priorityFactor  = 3
+import (
+	"slices"
+	"time"
 )
 
-// noteCost records the CPU time of a successful load.
-func (a *Account) noteCost(cpu time.Duration) {
-	if a.usualCost == 0 {
-		a.usualCost = cpu
+const (
+	// A task has priority for priorityFactor times its loader's usual cost, and at least for longAfter.
+	priorityFactor = 3
+	// firstPriorityTime applies until the usual cost is known.
+	firstPriorityTime = 100 * time.Millisecond
+)
+
+// costs are the CPU times of a loader's last successful loads.
+type costs struct {
+	last  [8]time.Duration
+	count int
+	// usual is their mean without the highest, which may have built a table. It needs two of them.
+	usual time.Duration
+}
+
+func (c *costs) add(cpu time.Duration) {
+	c.last[c.count%len(c.last)] = cpu
+	c.count++
+	sum := -slices.Max(c.last[:])
+	for _, cost := range c.last {
+		sum += cost
 	}
-	a.usualCost += (cpu - a.usualCost) / 8
+	c.usual = sum / time.Duration(max(min(c.count, len(c.last))-1, 1))
 }
 
 func (t *Task) hasPriority() bool {
-	return t.used <= max(minPriorityTime, priorityFactor*t.job.account.usualCost)
+	if costs := &t.job.account.costs; costs.count > 1 {
+		return t.used <= max(longAfter, priorityFactor*costs.usual)
+	}
+	return t.used <= firstPriorityTime
 }
 
 // HasPriority reports whether the task still goes before its loader's younger ones.
@@ -37,26 +55,30 @@ func (t *Task) HasPriority() bool {
 	return t.hasPriority()
 }
 
-// nextTurn returns the waiting long computation in this process that goes first. The tenant's loaders take
-// turns, so that the backlog of one does not delay the others.
-func (t *tenant) nextTurn() (next *job) {
+// nextTurn returns the waiting long computation in this process that goes first. There must be one.
+// The tenant's loaders take turns, so that the backlog of one does not delay the others.
+func (t *tenant) nextTurn() *job {
+	var account *Account
+	var oldest, leastServed *Task
 	for _, j := range t.queue {
-		if j.kind == longInService && (next == nil || j.task.precedes(next.task)) {
-			next = j
+		switch {
+		case j.kind != longInService:
+		case account == nil || j.account.lastTurn < account.lastTurn:
+			account = j.account
+			oldest, leastServed = j.task, j.task
+		case j.account == account:
+			if j.task.serial < oldest.serial {
+				oldest = j.task
+			}
+			if j.task.used < leastServed.used {
+				leastServed = j.task
+			}
 		}
 	}
-	return next
-}
-
-func (t *Task) precedes(other *Task) bool {
-	a := t.job.account
-	switch priority := t.hasPriority(); {
-	case a != other.job.account:
-		return a.lastTurn < other.job.account.lastTurn
-	case a.turns%2 == 0 && priority != other.hasPriority():
-		return priority
+	if account.turns%2 == 0 && !oldest.hasPriority() {
+		return &leastServed.job
 	}
-	return t.serial < other.serial
+	return &oldest.job
 }
 
 // noteTurn records that a long computation of the account has been given a turn.

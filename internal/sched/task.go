@@ -121,15 +121,11 @@ func (t *Task) Yield(ctx context.Context) error {
 		return ctx.Err()
 	}
 	t.setShort(false)
-	granted := t.request(longInService)
-	if granted == nil {
-		return nil
-	}
 	t.refuseIfLate()
-	if !t.await(ctx, granted) {
-		return ctx.Err()
+	if granted := t.request(longInService); granted != nil {
+		t.await(ctx, granted)
 	}
-	return nil
+	return ctx.Err()
 }
 
 // TakePausedTime returns for how long, since the last call, the task's process was paused because of
@@ -148,9 +144,9 @@ func (t *Task) TakePausedTime() (paused time.Duration) {
 	return paused
 }
 
-// refuseIfLate is for a task that has to wait. No review of the backlog comes while no load completes.
+// refuseIfLate is for a task whose time has been extended. No review of the backlog comes while no load completes.
 func (t *Task) refuseIfLate() {
-	if t.load != nil && time.Now().After(t.load.deadline) {
+	if t.load != nil && t.load.isRefusable() && time.Now().After(t.load.deadline) {
 		t.load.refuse(loader.ErrNotStarted)
 	}
 }
