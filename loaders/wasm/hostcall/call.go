@@ -74,6 +74,7 @@ type Call struct {
 	resources Resources
 
 	refusals   []refusal
+	crash      []byte // see noteCrash
 	waitingFor string // empty unless the guest waits, or did so when the call ended
 
 	usedCapabilities bool
@@ -212,6 +213,9 @@ func (c *Call) lines() *capability.Log {
 
 // output takes what the guest writes to standard output, 1, or error, 2.
 func (c *Call) output(fd uint32, b []byte) {
+	if fd == 2 {
+		c.noteCrash(b)
+	}
 	o := &c.stdio[fd-1]
 	if *o == nil {
 		level := slog.LevelInfo

@@ -102,10 +102,21 @@ func refusalNumber(err error) int32 {
 	return abi.ErrFailed
 }
 
+// noteCrash keeps the report with which Go's runtime ends a program. That comes in pieces, and then the module traps.
+func (c *Call) noteCrash(stderr []byte) {
+	if c.crash != nil || string(stderr) == "panic: " || string(stderr) == "fatal error: " {
+		c.crash = append(c.crash, stderr[:min(len(stderr), loader.MaxMessage-len(c.crash))]...)
+	}
+}
+
 // Explain adds the cause to the failure of a key. In a batch, the host cannot tell for which key a
 // function was called, and readers must not learn about each other's. There it only replaces the SDK's
 // words, and only if they can mean one cause.
 func (c *Call) Explain(e *loader.Error, batch bool) {
+	if c.crash != nil && !batch && strings.HasPrefix(e.Message, "trap: unreachable") {
+		firstLine, _, _ := strings.Cut(string(c.crash), "\n")
+		e.Message = loader.Clean(firstLine)
+	}
 	for _, r := range remedies {
 		if r.symptom.MatchString(e.Message) {
 			e.Message = loader.Clean(e.Message + " (" + r.advice + ")")
