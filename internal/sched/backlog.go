@@ -40,7 +40,8 @@ type backlog struct {
 // load is one call of Run. It may have several tasks, one after another.
 type load struct {
 	account  *Account
-	deadline time.Time
+	deadline time.Time // for as long as it is queued
+	limit    time.Time // even if it is running; late enough for an endless loop to reach its timeout first
 	refuse   context.CancelCauseFunc
 	paced    bool
 	isBatch  bool  // a refusal only repeats it
@@ -57,7 +58,8 @@ func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout ti
 		return run(ctx)
 	}
 	now, maxWait := time.Now(), requests[0].MaxWait
-	l := &load{account: a, deadline: now.Add(max(requests[0].LeaseEnd.Sub(now), timeout)), isBatch: maxWait > 0}
+	left := requests[0].LeaseEnd.Sub(now)
+	l := &load{account: a, deadline: now.Add(max(left, timeout)), limit: now.Add(max(left, 2*timeout)), isBatch: maxWait > 0}
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(l.deadline) {
 		l.deadline = deadline
 	}

@@ -1,6 +1,7 @@
 package sched
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -326,6 +327,21 @@ func TestStartedKeyOfABatchIsNotRepeated(t *testing.T) {
 			return task.Yield(ctx)
 		})
 		if err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestTimeoutAboveTheLeaseIsNoOverload(t *testing.T) {
+	withLoads(t, func(_ *sync.WaitGroup, a, _ *Account) {
+		requests := []loader.Request{{LeaseEnd: time.Now().Add(lease)}}
+		err := a.Run(context.Background(), requests, 2*lease, func(ctx context.Context) error {
+			task, _ := a.Start(ctx, requests)
+			defer task.End()
+			time.Sleep(2*lease + tick) // a call's time starts a little later than its load's
+			return cmp.Or(task.Yield(ctx), errTimedOut)
+		})
+		if !errors.Is(err, errTimedOut) {
 			t.Error(err)
 		}
 	})
