@@ -324,7 +324,9 @@ func TestLoadThatCannotFinishWithinItsLeaseIsOverloaded(t *testing.T) {
 				return source.Load(ctx, req)
 			})
 		})
-		go a.get(w.t, "ahead")
+		var ahead sync.WaitGroup
+		defer ahead.Wait()
+		ahead.Go(func() { _, _ = a.Get(ctx, "ahead") })
 		synctest.Wait()
 		began := time.Now()
 		_, err := a.Get(ctx, "declined")
