@@ -21,7 +21,7 @@ type valueKind struct {
 
 var valueKinds = []valueKind{
 	{typeI32, 0x28, 0x36}, {typeI64, 0x29, 0x37}, {typeF32, 0x2a, 0x38}, {typeF64, 0x2b, 0x39},
-	{typeV128, prefixVector<<8 | 0x00, prefixVector<<8 | 0x0b},
+	{typeV128, prefixVector << 8, prefixVector<<8 | 0x0b},
 }
 
 // operation is an instruction that takes and leaves only values.
@@ -149,7 +149,7 @@ func TestArithmeticWithoutFreeRegisters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer started.Close(ctx)
+		defer func() { _ = started.Close(ctx) }()
 		started.Memory().Write(0, memory)
 		return instance{Module: started}.do("f", nil)
 	}

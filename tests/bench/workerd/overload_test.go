@@ -141,7 +141,7 @@ func (r *readers) get(url string) (status int) {
 		r.Error(err)
 		return 0
 	}
-	defer resp.Body.Close()
+	defer func() { _ = resp.Body.Close() }()
 	_, _ = io.Copy(io.Discard, resp.Body)
 	return resp.StatusCode
 }
