@@ -39,7 +39,7 @@ limits:
   - name: Time in which a queued load of a Wasm or JavaScript loader must be able to finish
     field: namespaces.*.lease-ttl
     scope: load
-    beyond: 503 `overloaded`, usually [at once](loaders.md#overload)
+    beyond: 503 `overloaded`, usually [at once](../guides/capacity.md#when-a-loader-is-overloaded)
   - name: Duration of a load, with its waits and repeated calls
     field: namespaces.*.loads.timeout
     scope: load
