@@ -184,7 +184,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 // request returns the load's key and time limits. A load without a lease gets the time of one.
 func (l *load) request() loader.Request {
 	left := l.policy.LeaseTTL
-	if l.leased {
+	if l.sent != 0 { // not l.leased, which the timer of loads.timeout may be changing
 		left -= l.l2.Now().Sub(l.sent)
 	}
 	return loader.Request{Key: l.key, MaxWait: l.maxLoaderWait(), LeaseEnd: time.Now().Add(left)}
