@@ -45,7 +45,11 @@ func (a *Account) awaitStart(ctx context.Context, maxWait time.Duration) bool {
 	return true
 }
 
-func (a *Account) isPaced() bool { return a.costs.usual >= minPacedCost }
+// isPaced has a lower threshold while loads wait in line. The cost of loads in a process is only sampled, and
+// one low estimate would otherwise start all of them at once.
+func (a *Account) isPaced() bool {
+	return a.costs.usual >= minPacedCost || len(a.firstInLine) > 0 && a.costs.usual >= minPacedCost/5
+}
 
 func (a *Account) tryStart() bool {
 	s, now := a.scheduler, time.Now()
