@@ -87,7 +87,7 @@ func TestRustBuildScript(t *testing.T) {
 		sed -i s/rlib/cdylib/ Cargo.toml
 
 		# Two projects with a renamed library write the same file in a shared directory.
-		export CARGO_TARGET_DIR="$PWD/../shared target"
+		export CARGO_TARGET_DIR="$PWD/../common target"
 		sed -i 's/"loader"/"renamed"/' Cargo.toml; rm -r target; cp -R . ../other
 		./build.sh
 		(cd ../other; sed -i 's/"users"/"other"/' Cargo.toml; sed -i s/WASI/other/ loader.rs; ./build.sh; says key other)
