@@ -41,6 +41,15 @@ func ParsePrefix(stored string) Prefix {
 	return Everything
 }
 
+// ParsePrefixes is ParsePrefix for a list.
+func ParsePrefixes(stored []string) []Prefix {
+	prefixes := make([]Prefix, len(stored))
+	for i, text := range stored {
+		prefixes[i] = ParsePrefix(text)
+	}
+	return prefixes
+}
+
 // Text returns the prefix as its user wrote it.
 func (p Prefix) Text() string { return string(p[1:]) }
 

@@ -203,7 +203,7 @@ func TestPrefixReachesDependents(t *testing.T) {
 			}
 			b.derived.wantFrom(w.t, "p/1", "of new", cache.FromLoader)
 			a.derived.wantFrom(w.t, "p/1", "of new", cache.FromL1)
-			a.derived.wantFrom(w.t, "q", "of old", cache.FromL1)
+			a.derived.wantFrom(w.t, "q", "of old", cache.FromL2)
 		})
 	}
 }

@@ -129,7 +129,7 @@ func (t *Tier) Find(key string, compressed bool, c *Copy, m *Marks) (now Instant
 // isValid reports whether an entry may be served (I3, I11, I22). Most entries need no further call.
 func (t *Tier) isValid(e segments.Entry, now Instant) bool {
 	filtered := e.Filtered.Load() // first, so that it cannot be ahead of the filters
-	if guard := e.Guard(); int64(now) >= e.Until.Load() || guard != "" && !t.guards.Holds(guard) {
+	if guard := e.Guard(); int64(now) >= e.Until.Load() || guard != "" && !t.guards.Recheck(guard, &e.GuardChecked) {
 		return false
 	}
 	f := t.filters.Load()

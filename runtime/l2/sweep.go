@@ -45,12 +45,8 @@ func (f *filters) pass(key string, filtered uint32) bool {
 // InvalidatePrefixes drops the copies whose keys have one of the prefixes, and outdates every stamp.
 // The prefixes are in the form that frames have.
 func (t *Tier) InvalidatePrefixes(stored []string) {
-	prefixes := make([]invalidation.Prefix, len(stored))
-	for i, text := range stored {
-		prefixes[i] = invalidation.ParsePrefix(text)
-	}
-	t.stamps.Outdate()
-	t.addFilters(prefixes...)
+	t.stamps.OutdatePrefixes(stored)
+	t.addFilters(invalidation.ParsePrefixes(stored)...)
 	t.sweeper.schedule(0)
 }
 

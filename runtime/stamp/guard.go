@@ -1,48 +1,61 @@
 package stamp
 
-import "sync/atomic"
-
-// Time counts the bumps of all tables in the process. A bump writes the new Time into
-// its stripe, so one Time can be compared with stripes that are identified only later.
-type Time uint64
-
-var bumps atomic.Uint64
-
-// Now returns the current Time. It starts at 1, like a new stripe.
-func Now() Time { return Time(bumps.Load() + 1) }
-
-func tick() Time { return Time(bumps.Add(1) + 1) }
+import (
+	"encoding/binary"
+	"slices"
+	"unsafe"
+)
 
 // Guard detects invalidations of the keys and tags that a value depends on. Unlike a
 // Stamp it can be built after the read, when those are known. A nil Guard always holds.
 type Guard struct {
 	since      Time
 	incomplete bool
-	stripes    []watched
+	lists      []watchList
 }
 
-// watched is a stripe of a Guard.
-type watched struct {
+// watchList is what a Guard watches in one table.
+type watchList struct {
 	table  *Table
-	number uint32
+	hashes []byte // of the keys and tags
+	keys   []byte // for comparisons with prefixes; each follows its length
 }
 
-func (w watched) bumpedAfter(t Time) bool { return Time(w.table.stripe(w.number).count.Load()) > t }
+// wordBytes is the size of a hash or a length in a watchList.
+const wordBytes = 4
 
 // NewGuard returns a Guard for a value whose read began at since.
 func NewGuard(since Time) *Guard { return &Guard{since: since} }
 
 // Watch adds a key. It must not be called once the Guard is shared.
 func (g *Guard) Watch(t *Table, key string) {
-	g.stripes = append(g.stripes, watched{table: t, number: t.stripeOf(key)})
+	list := g.addHash(t, key)
+	list.keys = append(binary.LittleEndian.AppendUint32(list.keys, uint32(len(key))), key...)
+}
+
+// WatchTag is Watch for the name under which a tag is bumped. No prefix applies to it.
+func (g *Guard) WatchTag(t *Table, name string) { g.addHash(t, name) }
+
+func (g *Guard) addHash(t *Table, name string) *watchList {
+	i := slices.IndexFunc(g.lists, func(list watchList) bool { return list.table == t })
+	if i < 0 {
+		i = len(g.lists)
+		g.lists = append(g.lists, watchList{table: t})
+	}
+	list := &g.lists[i]
+	list.hashes = binary.LittleEndian.AppendUint32(list.hashes, t.hashOf(name))
+	return list
 }
 
 // Size returns the bytes that the watched keys take in a packed Guard.
-func (g *Guard) Size() int {
+func (g *Guard) Size() (size int) {
 	if g == nil {
 		return 0
 	}
-	return len(g.stripes) * numberBytes
+	for _, list := range g.lists {
+		size += listHeaderBytes + len(list.hashes) + len(list.keys)
+	}
+	return size
 }
 
 // Break records that the value depends on something that cannot be watched, so the Guard
@@ -54,8 +67,8 @@ func (g *Guard) Holds() bool {
 	if g == nil {
 		return true
 	}
-	for _, stripe := range g.stripes {
-		if stripe.bumpedAfter(g.since) {
+	for _, list := range g.lists {
+		if list.table.check(textOf(list.hashes), textOf(list.keys), g.since) == invalidated {
 			return false
 		}
 	}
@@ -64,3 +77,44 @@ func (g *Guard) Holds() bool {
 
 // Covers reports whether the value reflects every invalidation made up to t.
 func (g *Guard) Covers(t Time) bool { return g == nil || g.since >= t || g.Holds() }
+
+// verdict is the result of a check, from best to worst.
+type verdict uint8
+
+const (
+	untouched   verdict = iota
+	passedBy            // other keys were invalidated, and it took the history to tell
+	invalidated         // or the history no longer tells
+)
+
+// check says what has happened after since to the contents of a watchList.
+func (t *Table) check(hashes, keys string, since Time) (v verdict) {
+	if Time(t.reset.Load()) > since {
+		return invalidated
+	}
+	for ; len(hashes) >= wordBytes; hashes = hashes[wordBytes:] {
+		hash := firstWord(hashes)
+		if last := t.lastBump(hash % Stripes); last > since {
+			if mayHaveBump(last, hash, since) {
+				return invalidated
+			}
+			v = passedBy
+		}
+	}
+	prefixes := t.prefixes.Load()
+	for keys != "" && prefixes.latest > since {
+		end := wordBytes + firstWord(keys)
+		if prefixes.mayMatch(keys[wordBytes:end], since) {
+			return invalidated
+		}
+		keys = keys[end:]
+		v = passedBy
+	}
+	return v
+}
+
+func firstWord(text string) uint32 { return binary.LittleEndian.Uint32([]byte(text[:wordBytes])) }
+
+func textOf(unchanging []byte) string {
+	return unsafe.String(unsafe.SliceData(unchanging), len(unchanging))
+}

@@ -2,14 +2,18 @@ package stamp
 
 import (
 	"encoding/binary"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 )
 
-// A packed Guard is a sequence of numbers: its start, and then each stripe together with the ID of its table.
-// One that never holds has the start 0.
-const numberBytes = 8
+// A packed Guard has its start, and then its lists. One that never holds has the start 0. A list has the ID of
+// its table, the lengths of its hashes and of its keys, and then those.
+const (
+	numberBytes     = 8
+	listHeaderBytes = numberBytes + 2*wordBytes
+)
 
 // Packer turns Guards into strings, which the garbage collector need not scan. Only the Packer that made
 // such a string can read it. The zero Packer is ready to use, and safe for concurrent use.
@@ -26,13 +30,16 @@ func (p *Packer) Pack(g *Guard) string {
 	if g.incomplete {
 		return string(make([]byte, numberBytes))
 	}
-	packed := make([]byte, 0, numberBytes*(1+len(g.stripes)))
+	packed := make([]byte, 0, numberBytes+g.Size())
 	packed = binary.LittleEndian.AppendUint64(packed, uint64(g.since))
-	for _, s := range g.stripes {
-		if p.table(s.table.id) == nil {
-			p.add(s.table)
+	for _, list := range g.lists {
+		if p.table(list.table.id) == nil {
+			p.add(list.table)
 		}
-		packed = binary.LittleEndian.AppendUint64(packed, s.table.id*Stripes+uint64(s.number))
+		packed = binary.LittleEndian.AppendUint64(packed, list.table.id)
+		packed = binary.LittleEndian.AppendUint32(packed, uint32(len(list.hashes)))
+		packed = binary.LittleEndian.AppendUint32(packed, uint32(len(list.keys)))
+		packed = append(append(packed, list.hashes...), list.keys...)
 	}
 	return string(packed)
 }
@@ -60,17 +67,29 @@ func (p *Packer) table(id uint64) *Table {
 }
 
 // Holds is Guard.Holds for a packed Guard.
-func (p *Packer) Holds(packed string) bool {
+func (p *Packer) Holds(packed string) bool { return p.Recheck(packed, new(atomic.Uint32)) }
+
+// Recheck is Holds for a Guard that is checked repeatedly. checked starts at 0, and is for how long after its start
+// the Guard is known to have held. Recheck advances it, so that the Guard outlasts the history of invalidations.
+func (p *Packer) Recheck(packed string, checked *atomic.Uint32) bool {
 	if packed == "" {
 		return true
 	}
-	since := Time(firstNumber(packed))
-	for rest := packed[numberBytes:]; rest != ""; rest = rest[numberBytes:] {
-		if s := p.firstStripe(rest); s.table == nil || s.bumpedAfter(since) {
+	start, worst := Time(firstNumber(packed)), untouched
+	since := start + Time(checked.Load())
+	now := Now() // before the check, which may miss a later bump
+	for rest := packed[numberBytes:]; rest != ""; {
+		var table *Table
+		var hashes, keys string
+		if table, hashes, keys, rest = p.cutList(rest); table == nil {
 			return false
 		}
+		worst = max(worst, table.check(hashes, keys, since))
 	}
-	return since != 0
+	if worst == passedBy { // other hits write nothing, so that cores do not compete for a cache line
+		checked.Store(uint32(min(now-start, math.MaxUint32)))
+	}
+	return start != 0 && worst != invalidated
 }
 
 // Unpack reverses Pack.
@@ -80,19 +99,23 @@ func (p *Packer) Unpack(packed string) *Guard {
 	}
 	g := NewGuard(Time(firstNumber(packed)))
 	g.incomplete = g.since == 0
-	for rest := packed[numberBytes:]; rest != ""; rest = rest[numberBytes:] {
-		if s := p.firstStripe(rest); s.table == nil {
+	for rest := packed[numberBytes:]; rest != ""; {
+		var table *Table
+		var hashes, keys string
+		if table, hashes, keys, rest = p.cutList(rest); table == nil {
 			g.Break()
 		} else {
-			g.stripes = append(g.stripes, s)
+			g.lists = append(g.lists, watchList{table, []byte(hashes), []byte(keys)})
 		}
 	}
 	return g
 }
 
-func (p *Packer) firstStripe(packed string) watched {
-	n := firstNumber(packed)
-	return watched{table: p.table(n / Stripes), number: uint32(n % Stripes)}
+// cutList reads the first of the lists. Its table is nil if the Packer has forgotten that.
+func (p *Packer) cutList(lists string) (table *Table, hashes, keys, rest string) {
+	keysAt := listHeaderBytes + firstWord(lists[numberBytes:])
+	end := keysAt + firstWord(lists[numberBytes+wordBytes:])
+	return p.table(firstNumber(lists)), lists[listHeaderBytes:keysAt], lists[keysAt:end], lists[end:]
 }
 
 func firstNumber(packed string) uint64 {

@@ -10,10 +10,11 @@
 package stamp
 
 import (
-	"cmp"
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // Stripes is how many counters a table has.
@@ -36,20 +37,23 @@ func (s Stamp) Stripe() int { return int(s.stripe) }
 // groupSize is how many stripes are allocated together.
 const groupSize = 32
 
-// Table is one namespace's stamps in this process. All stripes take 64 KiB, so each group of them
+// Table is one namespace's stamps in this process. All stripes take 96 KiB, so each group of them
 // is allocated when one of its keys is first used.
 type Table struct {
 	id      uint64 // unique in the process
 	retired atomic.Bool
+	seed    maphash.Seed
 
-	seed   maphash.Seed
-	groups [Stripes / groupSize]atomic.Pointer[[groupSize]stripe]
-	// beforeOutdate has the count that each stripe had before Outdate, or 0 if it was bumped since.
-	// Each element is guarded by its stripe's lock.
-	beforeOutdate atomic.Pointer[[Stripes]uint64]
+	// These are written only in a tick, or with the clock's lock held.
+	reset    atomic.Uint64 // the Time of the last BumpAll
+	prefixes atomic.Pointer[prefixHistory]
+	groups   [Stripes / groupSize]atomic.Pointer[group]
+}
 
-	mu      sync.Mutex // held to allocate a group
-	initial Time       // guarded by mu; the count of every stripe that is not allocated
+type group struct {
+	// bumped has the Time of each stripe's last Bump, or 0. Hits read it, so it is kept compact.
+	bumped  [groupSize]atomic.Uint64
+	stripes [groupSize]stripe
 }
 
 type stripe struct {
@@ -57,9 +61,11 @@ type stripe struct {
 	count atomic.Uint64 // written under mu, read without
 }
 
-// NewTable starts every counter at one.
+// NewTable returns a table in which nothing has been invalidated.
 func NewTable() *Table {
-	return &Table{id: tableIDs.Add(1), seed: maphash.MakeSeed(), initial: 1}
+	t := &Table{id: tableIDs.Add(1), seed: maphash.MakeSeed()}
+	t.prefixes.Store(new(prefixHistory))
+	return t
 }
 
 var tableIDs atomic.Uint64
@@ -67,34 +73,28 @@ var tableIDs atomic.Uint64
 // Retire says that the table's namespace is closed, so that no Packer needs to keep the table in memory.
 func (t *Table) Retire() { t.retired.Store(true) }
 
-func (t *Table) stripe(i uint32) *stripe {
-	group := t.groups[i/groupSize].Load()
-	if group == nil {
-		group = t.allocate(i / groupSize)
+func (t *Table) stripe(i uint32) *stripe { return &t.group(i).stripes[i%groupSize] }
+
+// group returns the group of a stripe.
+func (t *Table) group(i uint32) *group {
+	if g := t.groups[i/groupSize].Load(); g != nil {
+		return g
 	}
-	return &group[i%groupSize]
+	return t.allocate(&t.groups[i/groupSize])
 }
 
-func (t *Table) allocate(g uint32) *[groupSize]stripe {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.groups[g].Load() == nil {
-		group := new([groupSize]stripe)
-		for i := range group {
-			group[i].count.Store(uint64(t.initial))
+// allocate holds the clock's lock, so that a bump of all stripes either finds the group or precedes its counts.
+func (t *Table) allocate(place *atomic.Pointer[group]) *group {
+	clock.mu.Lock()
+	defer clock.mu.Unlock()
+	if place.Load() == nil {
+		g := new(group)
+		for i := range g.stripes {
+			g.stripes[i].count.Store(uint64(Now()))
 		}
-		t.groups[g].Store(group)
+		place.Store(g)
 	}
-	return t.groups[g].Load()
-}
-
-// bumpUnallocated bumps the stripes that do not exist yet. A Guard that watches one of them later
-// must still see the bump (I22). The caller bumps the allocated ones afterwards, so that a group
-// that is allocated in between is not missed.
-func (t *Table) bumpUnallocated() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.initial = tick()
+	return place.Load()
 }
 
 // allocated yields the numbers of the stripes that exist.
@@ -106,7 +106,10 @@ func (t *Table) allocated(yield func(uint32) bool) {
 	}
 }
 
-func (t *Table) stripeOf(key string) uint32 { return uint32(maphash.String(t.seed, key) % Stripes) }
+// hashOf returns the hash by which Guards know a key. It includes the key's stripe.
+func (t *Table) hashOf(key string) uint32 { return uint32(maphash.String(t.seed, key)) }
+
+func (t *Table) stripeOf(key string) uint32 { return t.hashOf(key) % Stripes }
 
 // Note returns the key's stamp as it is now.
 func (t *Table) Note(key string) Stamp {
@@ -116,51 +119,52 @@ func (t *Table) Note(key string) Stamp {
 
 // Bump makes every stamp noted for the key so far outdated. When it returns, no
 // Store under such a stamp is under way or will happen.
-func (t *Table) Bump(key string) { t.bump(t.stripeOf(key)) }
+func (t *Table) Bump(key string) {
+	hash := t.hashOf(key)
+	g, i := t.group(hash%Stripes), hash%groupSize
+	s := &g.stripes[i]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.count.Store(uint64(tick(func(at Time) { recordBump(&g.bumped[i], hash, at) })))
+}
 
 // BumpAll bumps every stripe.
 func (t *Table) BumpAll() {
-	t.bumpUnallocated()
-	for i := range t.allocated {
-		t.bump(i)
-	}
+	t.raiseAll(tick(func(at Time) { t.reset.Store(uint64(at)) }))
 }
 
-func (t *Table) bump(i uint32) {
-	s := t.stripe(i)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.count.Store(uint64(tick()))
-	if before := t.beforeOutdate.Load(); before != nil {
-		before[i] = 0
-	}
+// Outdate is BumpAll for an invalidation that concerns only some keys, which are unknown, and no tag.
+func (t *Table) Outdate() { t.OutdatePrefixes([]string{string(invalidation.Everything)}) }
+
+// OutdatePrefixes outdates every stamp, but only those Guards that watch a key with one of the prefixes.
+// The prefixes are in the form that frames have.
+func (t *Table) OutdatePrefixes(stored []string) {
+	prefixes := invalidation.ParsePrefixes(stored)
+	t.raiseAll(tick(func(at Time) { t.prefixes.Store(t.prefixes.Load().with(prefixes, at)) }))
 }
 
-// Outdate is BumpAll for an invalidation that concerns only some keys, whose stripes are unknown.
-func (t *Table) Outdate() {
-	t.bumpUnallocated()
+// raiseAll outdates the stamps that were noted before a Time.
+func (t *Table) raiseAll(to Time) {
 	for i := range t.allocated {
-		if t.beforeOutdate.Load() == nil {
-			t.beforeOutdate.CompareAndSwap(nil, new([Stripes]uint64))
-		}
-		before, s := t.beforeOutdate.Load(), t.stripe(i)
+		s := t.stripe(i)
 		s.mu.Lock()
-		before[i] = cmp.Or(before[i], s.count.Load())
-		s.count.Store(uint64(tick()))
+		s.count.Store(max(s.count.Load(), uint64(to)))
 		s.mu.Unlock()
 	}
 }
 
 // LastBump is like Note, but ignores Outdate. The result is only for comparisons with Before.
 func (t *Table) LastBump(key string) Stamp {
-	last := t.Note(key)
-	if before := t.beforeOutdate.Load(); before != nil {
-		s := t.stripe(last.stripe)
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		last.count = cmp.Or(before[last.stripe], s.count.Load())
+	i := t.stripeOf(key)
+	return Stamp{stripe: i, count: max(uint64(t.lastBump(i)), t.reset.Load())}
+}
+
+// lastBump returns the Time of a stripe's last Bump, or 0.
+func (t *Table) lastBump(i uint32) Time {
+	if g := t.groups[i/groupSize].Load(); g != nil {
+		return Time(g.bumped[i%groupSize].Load())
 	}
-	return last
+	return 0
 }
 
 // Store runs store if no bump has come since noted, holding off bumps until it

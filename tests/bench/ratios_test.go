@@ -41,6 +41,7 @@ var questions = []struct {
 	{unusedName, reportUnusedNamespaces},
 	{stampedeName, reportStampedes},
 	{tagInvalidationName, reportTagInvalidation},
+	{unrelatedName, reportUnrelatedInvalidations},
 }
 
 // TestRatios answers every row: in each round each side works for a slice of

@@ -22,6 +22,7 @@ var requiredTagEvents = []string{
 	"answer: l2", "answer: l1", "answer: loader", "answer: joined", "answer: absent", "answer: derived from l2", "answer: derived from l1",
 	"answer: stale-while-revalidate", "answer: stale-if-error", "answer: soft-timeout", "fill refused",
 	"answer: derived in its grace period", "dead entry freed", "l2 renewed",
+	"refreshed without l2", "unrelated invalidations", "answer: l2 with witnesses after unrelated invalidations",
 }
 
 func TestTagSeeds(t *testing.T) {
@@ -151,6 +152,9 @@ func (h *tagHistory) countAnswer(a answer, staleCopy bool) {
 	}
 	if a.namespace == derivedNS && a.Grace != cache.NoGrace {
 		h.count("answer: derived in its grace period")
+	}
+	if at := h.unrelatedAt.Load(); a.namespace == derivedNS && a.Source == cache.FromL2 && at != nil && a.Age > time.Since(*at) {
+		h.count("answer: l2 with witnesses after unrelated invalidations")
 	}
 	if a.Joined {
 		h.count("answer: joined")

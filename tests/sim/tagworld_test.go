@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/frame"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/store"
@@ -51,6 +53,8 @@ type tagHistory struct {
 	tasks      sync.WaitGroup
 	healed     atomic.Bool
 	settled    atomic.Bool // every invalidation must have reached every instance
+	// unrelatedAt is when keys that nobody reads were last invalidated.
+	unrelatedAt atomic.Pointer[time.Time]
 
 	mu            sync.Mutex
 	source        facts
@@ -98,6 +102,7 @@ func playTags(seed uint64, prefixes bool) *tagHistory {
 		h.instances = append(h.instances, h.start(number, false))
 	}
 	time.Sleep(5 * tagHeartbeat) // until L2 entries get their full lifetime
+	unrelated := h.dice.roll("unrelated")
 	for range 3 + r.IntN(3) {
 		time.Sleep(duration(r, pick(r, time.Second, 3*time.Second, 12*time.Second)))
 		apart, keys := pick(r, 2*time.Millisecond, 20*time.Millisecond, 400*time.Millisecond), h.keys[:1+r.IntN(len(h.keys))]
@@ -105,6 +110,9 @@ func playTags(seed uint64, prefixes bool) *tagHistory {
 			time.Sleep(duration(r, apart))
 			i, step := pick(r, h.instances...), rand.New(rand.NewPCG(r.Uint64(), 0))
 			h.tasks.Go(func() { i.step(step, keys) })
+		}
+		if unrelated.IntN(2) == 0 {
+			h.invalidateUnrelated(unrelated)
 		}
 	}
 	h.healed.Store(true)
@@ -126,6 +134,20 @@ func playTags(seed uint64, prefixes bool) *tagHistory {
 	}
 	time.Sleep(patience) // until what is still on a wire has arrived
 	return h
+}
+
+// invalidateUnrelated announces enough other keys to bump the stripes of many witnesses.
+func (h *tagHistory) invalidateUnrelated(r *rand.Rand) {
+	f := frame.Frame{Sender: entry.NewNodeID(), Keys: make([]string, frame.MaxKeys)}
+	channel := h.instances[0].client.Namespace(pick(r, baseNS, derivedNS), f.Sender).Channel()
+	for f.Number = 1; f.Number <= 4; f.Number++ {
+		for k := range f.Keys {
+			f.Keys[k] = strconv.FormatUint(uint64(r.Uint32()), 10)
+		}
+		h.redis.Publish(channel, string(frame.Append(nil, f)))
+	}
+	h.unrelatedAt.Store(new(time.Now()))
+	h.count("unrelated invalidations")
 }
 
 func (h *tagHistory) readAll() {
@@ -203,6 +225,9 @@ func (i *tagInstance) close() {
 	for _, space := range []cache.Space{i.caches[derivedNS], i.caches[baseNS], i.flags} {
 		if space.Stats().L2Renewals > 0 {
 			i.count("l2 renewed")
+		}
+		if space.Policy().Local.Disabled && space.Stats().Refreshes["loaded"] > 0 {
+			i.count("refreshed without l2")
 		}
 		if pending := space.Stats().Pending; pending > 0 {
 			i.violate("instance %d still has %d queued invalidations", i.number, pending)

@@ -28,7 +28,7 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 	if !ok || n.TagL1 == nil || n.Policy().Type.Sole() {
 		return nil
 	}
-	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.Outdate}
+	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.OutdatePrefixes}
 }
 
 // watchGroups has the cache reset when a group that it belongs to is invalidated (I37).
@@ -80,7 +80,7 @@ func (n *Namespace) invalidateLocal(keys []string) {
 }
 
 // dropPrefixes removes the matching entries from L2. It outdates all stamps, because a stripe does not
-// tell which keys its running loads and its dependents have.
+// tell which keys its running loads have.
 func (n *Namespace) dropPrefixes(prefixes []invalidation.Prefix) {
 	if slices.Contains(prefixes, invalidation.Everything) {
 		n.Reset(channel.Manual)

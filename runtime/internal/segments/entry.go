@@ -15,10 +15,11 @@ type Record struct {
 	Gzip        string
 	Value       string
 
-	Until     int64
-	Asked     int64
-	RefreshAt int64
-	Filtered  uint32
+	Until        int64
+	Asked        int64
+	RefreshAt    int64
+	Filtered     uint32
+	GuardChecked uint32
 	Constants
 }
 
@@ -51,12 +52,13 @@ func (r *Record) parts() [partCount]string {
 // takes a segment for bytes. Its variable fields may be written only with the store's lock held, or
 // else a concurrent move loses the change.
 type Header struct {
-	Until     atomic.Int64
-	Asked     atomic.Int64
-	RefreshAt atomic.Int64 // the exception: anybody may swap a time for Refreshing
-	Filtered  atomic.Uint32
-	usage     atomic.Uint32 // a count of hits up to maxHits, and recentlyUsed
-	ends      [partCount]uint32
+	Until        atomic.Int64
+	Asked        atomic.Int64
+	RefreshAt    atomic.Int64 // an exception: anybody may swap a time for Refreshing
+	Filtered     atomic.Uint32
+	GuardChecked atomic.Uint32 // an exception: losing a change is harmless
+	usage        atomic.Uint32 // a count of hits up to maxHits, and recentlyUsed
+	ends         [partCount]uint32
 	Constants
 }
 
@@ -124,7 +126,7 @@ func (e Entry) Record() Record {
 		Key: e.Key(), ContentType: e.ContentType(), Digest: e.Digest(), Guard: e.Guard(),
 		ETag: e.ETag(), Gzip: e.Gzip(), Value: e.Value(),
 		Until: e.Until.Load(), Asked: e.Asked.Load(), RefreshAt: e.RefreshAt.Load(), Filtered: e.Filtered.Load(),
-		Constants: e.Constants,
+		GuardChecked: e.GuardChecked.Load(), Constants: e.Constants,
 	}
 }
 

@@ -103,6 +103,7 @@ func (g *segment) append(r *Record, usage uint32) Entry {
 	e.Asked.Store(r.Asked)
 	e.RefreshAt.Store(r.RefreshAt)
 	e.Filtered.Store(r.Filtered)
+	e.GuardChecked.Store(r.GuardChecked)
 	e.usage.Store(usage)
 	g.used += uint32(e.size())
 	g.live += uint32(e.size())

@@ -29,9 +29,9 @@ type RecordReader interface {
 type Prefixes struct {
 	Namespace string
 	L1        RecordReader
-	// Learned is called when a read of the record finds a new invalidation, perhaps before its frame.
+	// Learned is called when a read of the record finds new invalidations, perhaps before their frames.
 	// It must outdate the reads that have used the previous record, and must not call back.
-	Learned func()
+	Learned func(stored []string)
 
 	changes   atomic.Uint64 // counts the reasons to read the record again
 	listening atomic.Bool
@@ -118,8 +118,12 @@ func (p *Prefixes) read(ctx context.Context) (*invalidation.Record, error) {
 	}
 	if next.read > old.read {
 		p.known.Store(next)
-		if len(next.record.Without(old.record).Pending) > 0 {
-			p.Learned()
+		var learned []string
+		for _, added := range next.record.Without(old.record).Pending {
+			learned = append(learned, string(added.Prefix))
+		}
+		if len(learned) > 0 {
+			p.Learned(learned)
 		}
 	}
 	return next.record, nil

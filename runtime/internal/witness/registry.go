@@ -72,7 +72,7 @@ func (r *Registry) Guard(since stamp.Time, witnesses []entry.Witness) *stamp.Gua
 		case n == nil, r.Superseded(w):
 			guard.Break()
 		case w.Tag:
-			guard.Watch(n.Stamps, l1.TagFrameKey(w.Name))
+			guard.WatchTag(n.Stamps, l1.TagFrameKey(w.Name))
 		default:
 			guard.Watch(n.Stamps, w.Name)
 		}
