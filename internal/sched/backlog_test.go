@@ -346,3 +346,19 @@ func TestTimeoutAboveTheLeaseIsNoOverload(t *testing.T) {
 		}
 	})
 }
+
+func TestOneLowEstimateDoesNotReleaseTheLine(t *testing.T) {
+	a := newAccount(New(2), "tenant", Share{})
+	a.costs.usual = minPacedCost / 2
+	if a.isPaced() {
+		t.Error("cheap loads are paced")
+	}
+	a.firstInLine <- struct{}{}
+	if !a.isPaced() {
+		t.Error("the loads in line would all start at once")
+	}
+	a.costs.usual = minPacedCost / 10
+	if a.isPaced() {
+		t.Error("loads that have become cheap stay in line")
+	}
+}

@@ -53,6 +53,9 @@ func TestTrialStartIsSharedOnlyWhenItMustGoTheSameWay(t *testing.T) {
 			t.Errorf("loader %d started an instance: %t, want %t; error: %v", i, started, step.started, err)
 		}
 	}
+	if started, err := open(Spec{Module: plain}, map[string]string{"name": "value"}); err != nil || !started {
+		t.Errorf("a module that may read settings from its environment was started: %t; error: %v", started, err)
+	}
 	if _, err := open(Spec{Module: readsSetting}, map[string]string{"": ""}); err == nil {
 		t.Error("a module that cannot start with this namespace's settings was accepted")
 	}
