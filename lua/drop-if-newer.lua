@@ -13,18 +13,21 @@
 --   4 version         20 digits
 --   5 tombstone-ttl   how long it counts, ms
 --   6 stale-ttl       how long a value may be shown on, ms; 0: not at all
+--   7 writer          store, or cache: then a store's value stays, and counts as no value
 -- Replies
 --   late now              began after not-after; nothing was done
 --   dropped now existed   1 if there was a value, or something that is no entry; else 0
 --   same now              the version counts already, and there is no value
 --   older now version     the key was left alone; version: the one it is at
--- Keeps: I2 I4 I7 I8 I14 I15
+-- Keeps: I2 I4 I7 I8 I14 I15 I43
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
+-- include store-value.lua
+if ARGV[7] == 'cache' and is_store_value(KEYS[1]) then return {'same', clock} end
 local function pad(n) return string.format('%015.0f', n) end
 local version, least, value = ARGV[4], string.rep('0', 20), false
 local stale_ttl, stale_until, since = tonumber(ARGV[6]), 0, ''

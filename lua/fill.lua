@@ -14,6 +14,7 @@
 --   4 draft      the entry, with zeros from its token to its version
 --   5 versions   1 where they count, else 0
 --   6 keep       the key's expiry in Redis, ms: ttl and the grace period
+--   7 dated      1: the entry records the time of the fill instead; else 0
 -- Replies
 --   stored now version id   id: the write ID of a renewal, else empty
 --   refused now    the key holds something else; nothing was done
@@ -38,7 +39,7 @@ if not string.find(head, '^\255\204[123]') or string.sub(head, 5, 28) ~= ARGV[1]
 
 -- SETRANGE completes the draft, because Lua would copy and hash the whole value to join it to a header.
 local ttl = ARGV[3] + 0
-local times = string.sub(head, 29, 43) .. pad(ttl == -1 and 999999999999999 or now + ttl)
+local times = (ARGV[7] == '1' and clock or string.sub(head, 29, 43)) .. pad(ttl == -1 and 999999999999999 or now + ttl)
 if ttl > 0 and ARGV[5] == '0' and string.sub(head, 4, 4) == 'L' and string.sub(head, 109, 123) == '000000000000000' then -- the usual fill
   redis.call('SET', KEYS[1], ARGV[4], 'PX', ARGV[6])
   redis.call('SETRANGE', KEYS[1], '28', times)

@@ -12,19 +12,26 @@
 --   3 frame           the invalidation message
 --   4 stale-ttl       how long a value may be shown on, ms; 0: not at all
 --   5 tombstone-ttl   how long its version counts, ms; 0: not at all
+--   6 writer          store, or cache: then a store's values stay
 -- Replies
 --   late now      began after not-after; nothing was done
 --   done now
--- Keeps: I2 I4 I7 I8 I14 I15
+-- Keeps: I2 I4 I7 I8 I14 I15 I43
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
+-- include store-value.lua
+local keys = {}
+for _, key in ipairs(KEYS) do
+  if ARGV[6] ~= 'cache' or not is_store_value(key) then keys[#keys + 1] = key end
+end
+if #keys == 0 then return {'done', clock} end
 local stale_ttl, tombstone_ttl = tonumber(ARGV[4]), tonumber(ARGV[5])
 if stale_ttl == 0 and tombstone_ttl == 0 then
-  redis.call('DEL', unpack(KEYS))
+  redis.call('DEL', unpack(keys))
   return {'done', clock}
 end
 
@@ -50,7 +57,7 @@ local function what_stays(head)
   return 0, '', floor
 end
 
-for _, key in ipairs(KEYS) do
+for _, key in ipairs(keys) do
   local ends, since, floor = what_stays(redis.pcall('GETRANGE', key, 0, 142))
   local counts = tombstone_ttl > 0 and floor ~= ANY
   floor = counts and floor .. pad(now + tombstone_ttl) or string.rep('0', 35)

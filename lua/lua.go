@@ -2,8 +2,8 @@
 // file per verb, and reads the header comment in which each states its
 // contract.
 //
-// A script is sent to Redis byte for byte as it stands in its file, or as [Batch]
-// returns it, so a SHA-1 seen in Redis can be found here. What the states and fields mean is written
+// A script is sent to Redis as it stands in its file, with the files of include/ that it names, or as
+// [Batch] returns it, so a SHA-1 seen in Redis can be found here. What the states and fields mean is written
 // in docs/internals/invariants.md. Scripts use nothing that differs between Redis 6.2
 // and later, Valkey and the in-process server: no cjson, struct, bit or
 // shebang line.
@@ -18,27 +18,34 @@ import (
 // The scripts.
 var (
 	//go:embed read.lua
-	Read string
+	readSource string
+	Read       = withIncludes(readSource)
 	//go:embed fill.lua
 	Fill string
 	//go:embed release.lua
 	Release string
 	//go:embed reclaim.lua
-	Reclaim string
+	reclaimSource string
+	Reclaim       = withIncludes(reclaimSource)
 	//go:embed transfer.lua
 	Transfer string
 	//go:embed put.lua
-	Put string
+	putSource string
+	Put       = withIncludes(putSource)
 	//go:embed invalidate.lua
-	Invalidate string
+	invalidateSource string
+	Invalidate       = withIncludes(invalidateSource)
 	//go:embed delete.lua
-	Delete string
+	deleteSource string
+	Delete       = withIncludes(deleteSource)
 	//go:embed put-if-match.lua
 	PutIfMatch string
 	//go:embed put-if-newer.lua
-	PutIfNewer string
+	putIfNewerSource string
+	PutIfNewer       = withIncludes(putIfNewerSource)
 	//go:embed drop-if-newer.lua
-	DropIfNewer string
+	dropIfNewerSource string
+	DropIfNewer       = withIncludes(dropIfNewerSource)
 	//go:embed set-read.lua
 	SetRead string
 	//go:embed set-add.lua

@@ -32,7 +32,7 @@ func TestEveryFileIsEmbeddedUnderItsVerb(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if scripts[verb] != string(source) {
+		if scripts[verb] != withIncludes(string(source)) {
 			t.Errorf("%s is not embedded byte for byte", file)
 		}
 	}

@@ -1,6 +1,7 @@
 -- put-if-newer: store a value if its version is later than what the key holds or
 -- remembers; and tell every instance, even when it is not. Publishes first: if that
--- fails the key stays as it was, and an early message only evicts.
+-- fails the key stays as it was, and an early message only evicts. A value without a
+-- digest is a cache's, and its write fails if the key holds a store's value.
 --
 -- KEYS
 --   1 entry
@@ -13,18 +14,21 @@
 --   6 equal       1: where there is no value, the version that is remembered will do too; else 0
 --   7 format      the entry's format
 --   8 keep        the key's expiry in Redis, ms: ttl and the grace period
+--   9 dated       1: the entry records the time of the write; else 0
 -- Replies
 --   late now            began after not-after; nothing was done
 --   stored now
 --   same now            the key holds this version with these bytes already
 --   alike now entry     the key holds this version, but one of the two is not in format 1: the caller compares
 --   older now version   the key was left alone; version: the one it is at
--- Keeps: I2 I4 I7 I8 I15
+-- Keeps: I2 I4 I7 I8 I15 I43
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
+-- include store-value.lua
+if string.byte(ARGV[5], 47) == 0 and is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local tail, least, value = ARGV[5], string.rep('0', 20), false
 local floor, floor_left = string.rep('0', 35), 0
@@ -50,7 +54,7 @@ end
 if version < least or version == least and (value or ARGV[6] ~= '1') then return {'older', clock, least} end
 
 local ends = ARGV[4] == '-1' and 999999999999999 or now + tonumber(ARGV[4])
-entry = '\255\204' .. ARGV[7] .. 'V' .. string.rep('\0', 24) .. string.rep('0', 15)
+entry = '\255\204' .. ARGV[7] .. 'V' .. string.rep('\0', 24) .. string.format('%015.0f', ARGV[9] == '1' and now or 0)
   .. string.format('%015.0f', ends) .. floor .. string.rep('0', 30) .. tail
 if ARGV[4] == '-1' then
   redis.call('SET', KEYS[1], entry)

@@ -1,6 +1,6 @@
 -- put: overwrite whatever is under the key, which destroys any token, and tell
 -- every instance. Publishes first: if that fails the key stays as it was, and
--- an early message only evicts.
+-- an early message only evicts. It fails if the key holds a store's value.
 --
 -- KEYS
 --   1 entry
@@ -12,18 +12,21 @@
 --   5 ttl         ms; -1: never expires
 --   6 tail        the entry from its version field on
 --   7 keep        the key's expiry in Redis, ms: ttl and the grace period
+--   8 dated       1: the entry records the time of the write; else 0
 -- Replies
 --   late now      began after not-after; nothing was done
 --   stored now
--- Keeps: I2 I4 I7 I8
+-- Keeps: I2 I4 I7 I8 I43
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
+-- include store-value.lua
+if is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local ends = ARGV[5] == '-1' and 999999999999999 or now + tonumber(ARGV[5])
-local entry = '\255\204' .. ARGV[4] .. string.rep('\0', 24) .. string.rep('0', 15)
+local entry = '\255\204' .. ARGV[4] .. string.rep('\0', 24) .. string.format('%015.0f', ARGV[8] == '1' and now or 0)
   .. string.format('%015.0f', ends) .. string.rep('0', 65) .. ARGV[6]
 if ARGV[5] == '-1' then
   redis.call('SET', KEYS[1], entry)

@@ -1,6 +1,7 @@
 -- read: return a living value or negative entry; on a miss take the lease in
 -- the same step; inside the refresh window take the refresh token. A value that
 -- expired less than grace ago is returned too, and its refresh token replaces the lease.
+-- The key lasts as long as its refresh token. A store's value gets no such token.
 -- A lease over a retained entry keeps that entry's retention, version and write ID.
 --
 -- KEYS
@@ -23,7 +24,7 @@
 --   unreadable now content       not an entry of ours
 --   newer now                    an entry of a later format
 --   foreign-type now             not a string
--- Keeps: I2 I4 I8 I14 I15 I19 I26
+-- Keeps: I2 I4 I8 I14 I15 I19 I26 I43
 local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- literals, because string.rep would take a tenth of the script's time
 local NOTHING = '0000000000000000000000000000000000000000000000000000000000000000000000000000000000000\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- a header from the floor on
 local number, padded -- of the last call of pad, because the keys of a batch mostly expire together
@@ -35,6 +36,7 @@ local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = pad(now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
+-- include store-value.lua
 
 -- For each key:
 local entry = redis.pcall('GETRANGE', KEYS[1], '0', ARGV[5]) -- which costs nothing beyond most
@@ -76,10 +78,14 @@ if entry ~= '' or redis.call('EXISTS', KEYS[1]) == 1 then
   elseif ends > now or state == 'V' and now - ends < tonumber(ARGV[6]) then
     local refresh = 'none'
     local window = tonumber(ARGV[4])
-    if ARGV[2] ~= '' and (ends <= now or window > 0 and ends - now <= window) then
+    if ARGV[2] ~= '' and (ends <= now or window > 0 and ends - now <= window) and not is_store_value(KEYS[1], entry) then
       local held = string.sub(entry, 5, 28) ~= NONE and issued <= now and now - issued < tonumber(ARGV[3])
       refresh = held and 'held' or 'granted'
-      if not held then redis.call('SETRANGE', KEYS[1], 4, ARGV[2] .. pad(now)) end
+      if not held then
+        redis.call('SETRANGE', KEYS[1], 4, ARGV[2] .. pad(now))
+        local life = redis.call('PTTL', KEYS[1])
+        if life >= 0 and life < tonumber(ARGV[3]) then redis.call('PEXPIRE', KEYS[1], ARGV[3]) end
+      end
     end
     if ends <= now then return {'expired', clock, entry, refresh} end
     return {'value', clock, entry, refresh}

@@ -12,19 +12,21 @@
 -- Replies
 --   late now      began after not-after; nothing was done
 --   lease now     the token now holds the lease
---   changed now   the content is another by now; nothing was done
--- Keeps: I2 I4 I6 I8 I15
+--   changed now   the content is another by now, or a store's value; nothing was done
+-- Keeps: I2 I4 I6 I8 I15 I43
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
+-- include store-value.lua
 local content = redis.pcall('GET', KEYS[1])
 if type(content) == 'table' then
   if string.find(content.err, 'WRONGTYPE', 1, true) then return {'changed', clock} end
   return content
 end
 if not content or redis.sha1hex(content) ~= ARGV[2] then return {'changed', clock} end
+if is_store_value(KEYS[1], content) then return {'changed', clock} end
 
 local function pad(n) return string.format('%015.0f', n) end
 local floor, lasts = string.rep('0', 35), tonumber(ARGV[4])

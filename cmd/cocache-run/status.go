@@ -34,8 +34,8 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 	if status.Tenant != "" {
 		rows = append(rows, "tenant: "+status.Tenant)
 	}
-	if status.Redis.Warnings != nil {
-		for _, warning := range *status.Redis.Warnings {
+	for _, warnings := range []*[]string{status.Conflicts, status.Redis.Warnings} {
+		for _, warning := range *cmp.Or(warnings, new([]string)) {
 			rows = append(rows, "warning: "+warning)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 // instanceLister is a Service that knows the other instances of its fleet.
 type instanceLister interface {
 	Instances(ctx context.Context) []roster.Instance
+	Conflicts(ctx context.Context, instances []roster.Instance) []string
 }
 
 // redisChecker is a Service that checks the memory settings of its Redis.
@@ -42,6 +43,9 @@ func (c *call) state() *problem.Problem {
 	if lister, ok := c.service.(instanceLister); ok && c.client.SeesAll() && status.Redis.Up {
 		if instances := lister.Instances(c.Request.Context()); instances != nil {
 			status.Instances = &instances
+			if conflicts := lister.Conflicts(c.Request.Context(), instances); conflicts != nil {
+				status.Conflicts = &conflicts
+			}
 		}
 	}
 	return c.answer(status)

@@ -51,6 +51,8 @@ type Status struct {
 	// Instances are those that share this Redis. It is nil while Redis is down, and for a token that does not see all namespaces.
 	// The pointer keeps Status comparable.
 	Instances *[]roster.Instance `json:"instances,omitempty"`
+	// Conflicts describe the namespaces that have another type, codec or tags on one of them. They are nil if there are none.
+	Conflicts *[]string `json:"conflicts,omitempty"`
 }
 
 // Redis is whether it runs scripts.

@@ -85,7 +85,7 @@ func routes() map[place]methods {
 			does: "This OpenAPI document."}),
 		root + "status": look(operation{name: "admin-status", run: (*call).state, gives: Status{},
 			does: "Get the instance's version and readiness, the state of Redis and of replication, the last reload, and " +
-				"the fleet's other instances. A tenant's token also gets its `tenant`. If the instance interprets " +
+				"the fleet's other instances, with the `conflicts` between their namespaces. A tenant's token also gets its `tenant`. If the instance interprets " +
 				"Wasm modules, `wasmInterpreted` says why. The command is `status`."}),
 		root + "fleet": look(operation{name: "admin-fleet", params: []string{"namespace"}, run: withFleet((*call).showFleet), gives: fleetAnswer{}, long: true,
 			does: "Get the last minute's traffic, errors and latency percentiles of all instances, with each namespace's " +

@@ -12,7 +12,6 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/tenant"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/policy"
@@ -45,17 +44,28 @@ type Namespace struct {
 	// Resolve is set while it may be unknown whether the loader is a fetch handler. It returns the namespace in which
 	// to read a key, which stays open as long as this one. It opens the loader unless the key is cached, or if mustKnow is set.
 	Resolve func(ctx context.Context, key string, mustKnow bool) *Namespace
-	// ResolveKey is set along with Resolve, and implements WrittenKey.
-	ResolveKey func(ctx context.Context, key string) (string, error)
+	// ResolveWrite is set along with Resolve, and returns the namespace that knows how a key is stored.
+	ResolveWrite func(ctx context.Context, key string) (*Namespace, error)
 }
 
-// WrittenKey returns the key under which to write or lease a client's key. They differ only for a URL that the
-// namespace stores in its normal spelling. An error is that of an invalidation, and the write must fail with it.
-func (n *Namespace) WrittenKey(ctx context.Context, key string) (string, error) {
-	if n.ResolveKey != nil {
-		return n.ResolveKey(ctx, key)
+// urlWriter is the Invalidator of a namespace whose keys are URLs.
+type urlWriter interface {
+	WrittenKey(ctx context.Context, url string) (context.Context, string)
+}
+
+// WrittenKey returns the context and the key with which to write or lease a client's key. They differ only for a URL
+// that the namespace stores in its normal spelling. An error is that of an invalidation, and the write must fail with it.
+func (n *Namespace) WrittenKey(ctx context.Context, key string) (_ context.Context, _ string, err error) {
+	resolved := n
+	if n.ResolveWrite != nil {
+		if resolved, err = n.ResolveWrite(ctx, key); err != nil {
+			return ctx, "", err
+		}
 	}
-	return httpvalue.StoredKey(n.Invalidator, key), nil
+	if urls, ok := resolved.Invalidator.(urlWriter); ok {
+		ctx, key = urls.WrittenKey(ctx, key)
+	}
+	return ctx, key, nil
 }
 
 // Directory knows the namespaces of the moment; a request asks it once, so a

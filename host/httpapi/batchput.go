@@ -37,6 +37,8 @@ func (c *call) batchPut() *problem.Problem {
 	answers := make([]jsonform.Item, len(items))
 	var puts []cache.Put
 	var at []int
+	var err error
+	ctx := c.writing()
 	for i, it := range items {
 		it.tags = append(it.tags, sharedTags...)
 		put, refused := c.putOf(it)
@@ -44,15 +46,13 @@ func (c *call) batchPut() *problem.Problem {
 			answers[i] = c.failed(it.key, refused)
 			continue
 		}
-		key, err := c.space.WrittenKey(c.Request.Context(), put.Key)
-		if err != nil {
+		if ctx, put.Key, err = c.space.WrittenKey(ctx, put.Key); err != nil { //nolint:fatcontext // it grows only for URLs in other spellings
 			answers[i] = c.written(it.key, err)
 			continue
 		}
-		put.Key = key
 		puts, at = append(puts, put), append(at, i)
 	}
-	for j, err := range c.space.Cache.PutAll(c.writing(), puts) {
+	for j, err := range c.space.Cache.PutAll(ctx, puts) {
 		answers[at[j]] = c.written(items[at[j]].key, err)
 	}
 	out := c.startItems()

@@ -22,9 +22,12 @@ import (
 // underWrittenKey calls h with the key that the namespace stores for the client's.
 func underWrittenKey(h handler) handler {
 	return func(c *call) *problem.Problem {
-		key, err := c.space.WrittenKey(c.Request.Context(), c.Key)
+		ctx, key, err := c.space.WrittenKey(c.Request.Context(), c.Key)
 		if err != nil {
 			return problem.Of(c.writing(), err)
+		}
+		if key != c.Key {
+			c.Request = c.Request.WithContext(ctx)
 		}
 		c.Key = key
 		return h(c)

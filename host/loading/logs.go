@@ -22,3 +22,10 @@ func (s *Source) LogFailure(ctx context.Context, key string, err error) {
 		s.log.Failure(ctx, key, err)
 	}
 }
+
+// LogWarning records a warning in the namespace's log. s may be nil.
+func (s *Source) LogWarning(message string) {
+	if s != nil {
+		s.log.Warn(message)
+	}
+}

@@ -234,9 +234,11 @@ func (k *call) valueAt(i int) []byte { return k.args[2*i+1] }
 
 func (k *call) putAllInCache(p part) []outcome {
 	puts := make([]cache.Put, len(p.keys))
+	ctx := k.writing()
 	for i, key := range p.keys {
-		written, err := p.space.WrittenKey(k.ctx, key)
-		if err != nil {
+		var written string
+		var err error
+		if ctx, written, err = p.space.WrittenKey(ctx, key); err != nil { //nolint:fatcontext // it grows only for URLs in other spellings
 			var failed outcome
 			failed.Err = k.fault(p.space, err)
 			return slices.Repeat([]outcome{failed}, len(puts))
@@ -244,7 +246,7 @@ func (k *call) putAllInCache(p part) []outcome {
 		puts[i] = cache.Put{Key: written, Value: k.valueAt(p.at[i])}
 	}
 	all := make([]outcome, len(puts))
-	for i, err := range p.space.Cache.PutAll(k.writing(), puts) {
+	for i, err := range p.space.Cache.PutAll(ctx, puts) {
 		if err != nil {
 			all[i].Err = k.fault(p.space, err)
 		}

@@ -48,11 +48,11 @@ func (k *call) put(value []byte, ttl time.Duration, m store.Match) (done bool, e
 
 // useWrittenKey replaces the client's key with the one that the namespace stores for it.
 func (k *call) useWrittenKey() error {
-	key, err := k.space.WrittenKey(k.ctx, k.key)
+	ctx, key, err := k.space.WrittenKey(k.ctx, k.key)
 	if err != nil {
 		return k.fault(k.space, err)
 	}
-	k.key = key
+	k.ctx, k.key = ctx, key
 	return nil
 }
 

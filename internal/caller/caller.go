@@ -37,6 +37,8 @@ type Caller struct {
 	IsVariant bool
 	// Request is set in a call of a fetch handler.
 	Request Request
+
+	spelling *spelling // see WithSpelling
 }
 
 // Request is what a fetch handler is asked for, apart from the headers.

@@ -5,6 +5,7 @@ package httploader
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"net/url"
@@ -19,10 +20,11 @@ import (
 
 const handlerKeySyntax = "the key of a fetch handler must be a UTF-8 path without dot segments, backslashes, # and control characters"
 
-// site is what a handler sees besides the key.
+// site is what a handler sees.
 type site struct {
 	scheme, host string // the scheme includes "://"
 	isNamed      bool   // see caller.Request.HostIsNamed
+	key          string // as the client has spelled it
 	names        []string
 	headers      map[string]string
 }
@@ -118,6 +120,7 @@ func (r *Request) setKey(l *Loader, key string) bool {
 	r.header = noHeaders
 	r.located = true
 	r.asked = key
+	r.site.key = key
 	if !strings.HasPrefix(key, "/") {
 		r.urlForms = urlForms{target: key, normal: key}
 		return !isChangedByParsing(r.handlerTarget())
@@ -171,6 +174,14 @@ func isChangedByParsing(target string) bool {
 // IsNormalKey reports whether a handler's namespace would store a key as it is.
 func IsNormalKey(key string) bool {
 	return !strings.HasPrefix(key, "/") || plainRoute.identify(key).normal == key
+}
+
+// WithSpelling returns the context in which to load or write an entry for r. See caller.WithSpelling.
+func WithSpelling(ctx context.Context, r *Request, entryKey string) context.Context {
+	if r.site.key == "" || r.site.key == r.normal || r.credential != noCredential {
+		return ctx
+	}
+	return caller.WithSpelling(ctx, entryKey, r.site.key)
 }
 
 // siteText takes the place of a digest in the selector of a handler's entry.

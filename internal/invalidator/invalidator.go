@@ -47,6 +47,7 @@ type Namespace struct {
 
 // Send sends a batch of at most frame.MaxKeys invalidations, and returns one error for each.
 func (n Namespace) Send(ctx context.Context, b invalidation.Batch) []error {
+	n.Remains.StoreValues = true // only a cache is invalidated, but other instances may have a store of its name (I43)
 	remains := n.Remains
 	switch b.Kind() {
 	case invalidation.KindTag:
@@ -60,7 +61,7 @@ func (n Namespace) Send(ctx context.Context, b invalidation.Batch) []error {
 	case invalidation.KindEvict:
 		remains.StaleTTL = 0
 	case invalidation.KindPurge:
-		remains = l1.Remains{}
+		remains.StaleTTL, remains.TombstoneTTL = 0, 0
 	}
 	return n.Keys.Invalidate(ctx, b.Names(), remains)
 }

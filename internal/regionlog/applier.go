@@ -127,7 +127,7 @@ func (t Target) apply(ctx context.Context, ns *l1.Namespace, set *invalidation.S
 		for i, err := range to.Send(ctx, batch) {
 			// A floor that does not fit is lost, but the value below it must still go.
 			if batch.Kind() == invalidation.KindFloor && l1.Full(err) {
-				err = to.Keys.Invalidate(ctx, []string{batch[i].Name}, to.Remains)[0]
+				err = to.Send(ctx, invalidation.Batch{{Kind: invalidation.KindKey, Name: batch[i].Name}})[0]
 			}
 			if err != nil {
 				return err

@@ -99,6 +99,8 @@ type Options struct {
 	Failed func(error)
 	// LoadFailed is like Failed, with the key and the context of the load. May be nil.
 	LoadFailed func(ctx context.Context, key string, err error)
+	// Warned gets the warnings in Logger that concern the namespace's owner. It must be quick. May be nil.
+	Warned func(message string)
 	// Reserve enforces a storage quota. It is called with the bytes that a write or the fill of a
 	// loaded result would add to L1. If it returns an error, a loaded result is served but not
 	// stored there, and a write fails with that error; a cache still invalidates the key. Deletes
@@ -166,6 +168,7 @@ type notices struct {
 	unreleased  notice.Notice // leases
 	unrefreshed notice.Notice // values
 	untold      notice.Notice // loads that were demanded
+	conflicting notice.Notice // keys that a store has
 	untracked   notice.Notice // results whose tags or dependencies cannot be recorded
 }
 
@@ -203,6 +206,9 @@ type Cache struct {
 
 	reserve    func(bytes int64) error                          // may be nil
 	loadFailed func(ctx context.Context, key string, err error) // may be nil
+	warned     func(message string)                             // may be nil
+
+	warnedOfWindow atomic.Bool // see noteShortLifetime
 
 	loaderIsCurrent func(ctx context.Context, leased bool) bool // may be nil
 	currentAt       atomic.Uint64                               // a stamp.Time; see replaced.go
@@ -243,14 +249,15 @@ type core struct {
 	latestEpoch atomic.Uint64
 	leasedBytes atomic.Int64 // see leasebytes.go
 
-	flights  flight.Group[result]
-	demanded flight.Group[result] // loads that readers asked for though L1 may hold the key
-	strict   flight.Group[result] // reads that may refuse an expired value
-	alone    flight.Group[result] // loads that nobody joins
-	limiter  limiter.Limiter
-	tagUse   tagUse
-	notices  notices
-	counts   counts
+	flights    flight.Group[result]
+	demanded   flight.Group[result] // loads that readers asked for though L1 may hold the key
+	strict     flight.Group[result] // reads that may refuse an expired value
+	alone      flight.Group[result] // loads that nobody joins
+	refreshing sync.Map             // the keys whose refresh is running
+	limiter    limiter.Limiter
+	tagUse     tagUse
+	notices    notices
+	counts     counts
 
 	mu     sync.Mutex
 	closed bool           // guarded by mu
@@ -291,6 +298,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.previewed = o.Previewed
 	c.suits = o.Suits
+	c.warned = o.Warned
 	c.loaderIsCurrent = o.LoaderIsCurrent
 	c.adoptsValues = o.AdoptsValues
 	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads
@@ -364,6 +372,13 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 		c.Close(ctx)
 	}
 	return err
+}
+
+func (c *Cache) warn(message string) {
+	c.log.Warn(message)
+	if c.warned != nil {
+		c.warned(message)
+	}
 }
 
 // Policy is the namespace's, defaults filled in.

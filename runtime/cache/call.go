@@ -172,6 +172,9 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
 		call := loaderCallOf(ctx)
 		call.load, call.ofBatch, outcomes[0].call = l, l.shared != nil, call
+		if text := l.spellingOf(l.ctx, l.key); text != "" {
+			l.dependOn(ctx, text)
+		}
 		if caller.IsEntryKey(l.key) {
 			outcomes[0].Result, err = l.loadForCaller(ctx, req)
 			return err
@@ -214,7 +217,7 @@ func (c *Cache) loadAll(ctx context.Context, keys []string, first loader.Request
 // stops waiting. It converts a panic to a loader error.
 func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) (err error) {
 	running := &loaderCall{cache: c.core, keys: keys, started: flight.Now(), parent: loaderCallOf(ctx)}
-	if c.tracksInputs(keys[0]) {
+	if c.tracksInputs(ctx, keys[0]) {
 		running.inputs = new(witness.Inputs)
 	}
 	ctx = context.WithValue(ctx, loaderCallKey{}, running)

@@ -33,6 +33,9 @@ const (
 	anchorTag = "anchor of the entries for loader-headers"
 )
 
+// noID is the ID of no tag and no entry.
+var noID = string(make([]byte, len(entry.Token{})))
+
 var errReservedKey = &InvalidError{What: "key", Text: "it has the form that is reserved for the entries of routes with loader-headers"}
 
 // callerOf returns the Caller in ctx if key is that of its entry. A loader does not read for its own caller.
@@ -61,44 +64,60 @@ func (l *load) loadForCaller(ctx context.Context, req loader.Request) (loader.Re
 	if who == nil {
 		return loader.Result{}, errReservedKey
 	}
-	input, ttl, inL1 := l.anchor(ctx, who.Key) // before the load, so that an invalidation during it is noticed
-	loaderCallOf(ctx).inputs.Add(ttl, inL1, input)
+	l.dependOn(ctx, who.Key)
 	req.Key = who.Key
 	return l.source().Load(caller.With(ctx, who), req)
 }
 
-// anchor returns a witness for whatever entry the key has in L1, and that entry's remaining life. If
-// there is none and none can be stored, the witness guards only this instance's copy.
-func (l *load) anchor(ctx context.Context, key string) (input entry.Witness, ttl time.Duration, inL1 bool) {
-	input = entry.Witness{Namespace: l.tiers.Self.Name, Name: key, Generation: l.rules.Generation}
-	if !l.mayFill() || l.pending.Find(key) != nil {
+// dependOn makes whatever entry the key has in L1 an input of the loader call. It must precede the load, so
+// that an invalidation during it is noticed. If there is no entry and none can be stored, the input guards only
+// this instance's copy.
+func (l *load) dependOn(ctx context.Context, key string) {
+	input, ttl, isAnchor := l.missingInput(key), Forever, false
+	if l.mayFill() {
+		input, ttl, isAnchor = l.anchorOf(ctx, key)
+	}
+	if isAnchor {
+		l.anchors = append(l.anchors, input)
+	}
+	loaderCallOf(ctx).inputs.Add(ttl, input.ID != "", input)
+}
+
+func (c *Cache) missingInput(key string) entry.Witness {
+	return entry.Witness{Namespace: c.tiers.Self.Name, Name: key, Generation: c.rules.Generation}
+}
+
+// anchorOf returns a witness for the key's entry, and that entry's remaining life. The witness has no ID after a failure.
+func (c *Cache) anchorOf(ctx context.Context, key string) (input entry.Witness, ttl time.Duration, isAnchor bool) {
+	input = c.missingInput(key)
+	if c.pending.Find(key) != nil {
 		return input, Forever, false
 	}
-	prefixes, err := l.tiers.CurrentPrefixes(ctx)
+	prefixes, err := c.tiers.CurrentPrefixes(ctx)
 	if err != nil {
 		return input, Forever, false
 	}
-	input.Mark = l.markOf(prefixes, key)
-	id, ttl, isAnchor := l.readOrStoreAnchor(ctx, key, input.Mark)
+	input.Mark = c.markOf(prefixes, key)
+	id, ttl, isAnchor := c.readOrStoreAnchor(ctx, key, input.Mark)
 	if id == (entry.Token{}) {
 		return input, Forever, false
 	}
 	input.ID = string(id[:])
-	if isAnchor {
-		l.anchored = &input
-	}
-	return input, ttl, true
+	return input, ttl, isAnchor
 }
 
 // retainAnchors precedes the fills of callers' entries. They are stored even if it fails.
 func (c *Cache) retainAnchors(ctx context.Context, loads []*load) {
 	for _, l := range loads {
-		if l.anchored == nil {
-			continue
+		for _, anchor := range l.anchors {
+			c.retainAnchor(ctx, anchor, l.value)
 		}
-		if err := c.verifier.RetainOne(ctx, *l.anchored, l.value); err != nil && c.notices.untracked.Due() {
-			c.log.Warn("could not retain the placeholder of a caller's entry; the entry may end early", "error", err)
-		}
+	}
+}
+
+func (c *Cache) retainAnchor(ctx context.Context, anchor entry.Witness, dependent l1.Fill) {
+	if err := c.verifier.RetainOne(ctx, anchor, dependent); err != nil && c.notices.untracked.Due() {
+		c.log.Warn("could not retain the placeholder of a caller's entry; the entry may end early", "error", err)
 	}
 }
 
@@ -132,7 +151,7 @@ func (c *Cache) storeAnchor(ctx context.Context, key string, lease entry.Token, 
 	if c.policy.TTL < anchor.TTL/anchorTTLs {
 		anchor.TTL = anchorTTLs * c.policy.TTL
 	}
-	never := entry.Witness{Tag: true, Namespace: c.tiers.Self.Name, Name: anchorTag, ID: string(make([]byte, len(lease)))}
+	never := entry.Witness{Tag: true, Namespace: c.tiers.Self.Name, Name: anchorTag, ID: noID}
 	anchor.Body.Validity = entry.Validity{Tracked: true, Generation: c.rules.Generation, Mark: mark, Witnesses: entry.EncodeWitnesses([]entry.Witness{never})}
 	if c.reserve == nil || c.reserve(c.sizeOf(key, anchor)) == nil {
 		if reply, err := c.l1.Fill(ctx, key, lease, anchor); err == nil && reply.Stored {

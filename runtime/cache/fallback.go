@@ -21,6 +21,18 @@ func (r *read) missingFromStore(kind l1.Kind) (Lookup, error) {
 	}
 }
 
+const typeConflict = "Redis holds a store's value or another Redis type under the key, although this namespace is a cache here; " +
+	"give the two namespaces different names, or run purge if the store no longer exists"
+
+var errStoreValue = &InvalidError{What: "key", Text: typeConflict}
+
+// noteStoreValue reports that a cache has left a store's value alone (I43).
+func (c *Cache) noteStoreValue() {
+	if c.notices.conflicting.Due() {
+		c.warn("a key is not cached: " + typeConflict)
+	}
+}
+
 // readFailed handles an error from L1.
 func (l *load) readFailed(err error) {
 	switch {

@@ -140,7 +140,7 @@ func (k *Keyspace) Delete(ctx context.Context, key string) (existed bool, err er
 	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindPurge, Keys: keys})
 	c.tiers.Write(keys, func() []error {
 		errs := c.tiers.Supersede(keys, func() []error {
-			existed, err = k.l1.Delete(logged.Behind(ctx), key)
+			existed, err = k.l1.DeleteCopy(logged.Behind(ctx), key)
 			return []error{err}
 		})
 		outcome = c.invalidated(ctx, key, errs[0])

@@ -60,5 +60,5 @@ func (c *Cache) renewLocal(heads headReader, keys []string) error {
 func (r *read) renewUnchanged(hit *l1.Reading, sent l2.Instant) {
 	r.sent = sent
 	r.basis = basis{writeID: hit.Entry.WriteID, witnesses: hit.Entry.Validity.Witnesses.List()}
-	r.l2.Renew(r.key, r.stamp, r.localEntry(&l2.Copy{Kind: kindOf(hit.Entry.State)}, hit.Left))
+	r.l2.Renew(r.key, r.stamp, r.localEntry(&l2.Copy{Kind: kindOf(hit.Entry.State)}, hit.Left, lifetimeOf(&hit.Entry)))
 }

@@ -97,6 +97,7 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 			c.joinFlights(ctx, parent, after, reads[i:i+1], items)
 		}
 		r.recordInput(parent, &items[r.index])
+		r.refreshIfDue(ctx)
 	}
 }
 
@@ -325,6 +326,9 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 func (l *load) route(reading l1.Reading, err error) {
 	kind := l.classify(&reading)
 	l.missed = kind == l1.Miss
+	if kind == l1.ForeignType && !l.policy.Type.Sole() {
+		l.noteStoreValue()
+	}
 	if kind != l1.Leased {
 		l.uncountLease()
 	}
@@ -428,6 +432,7 @@ func (c *Cache) fill(loads []*load) {
 			l.refuseFill()
 		default:
 			l.step = stepFill
+			l.value.Dated = c.rules.FitsRefreshWindow(l.value.TTL)
 		}
 	}
 	c.sealTags(ctx, at(stepFill, loads))
@@ -477,7 +482,8 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 	} else {
 		l.sent, l.Lookup.StoredL1, l.Lookup.TTL = sent, true, l.value.TTL
 		l.basis.inL1, l.basis.writeID = true, cmp.Or(reply.RenewalID, l.token)
-		l.store(&l.Lookup, l.localEntry(new(l2.Copy), l.Lookup.TTL))
+		l.noteShortLifetime()
+		l.store(&l.Lookup, l.localEntry(new(l2.Copy), l.Lookup.TTL, l.Lookup.TTL))
 	}
 	if l.mode == modeReload {
 		l.publishReload(ctx)

@@ -6,7 +6,6 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
-	"github.com/cocache/cocache/runtime/policy"
 )
 
 // fromCopy fills in a zero Lookup.
@@ -36,25 +35,34 @@ func kindOf(s entry.State) Kind {
 	return Value
 }
 
-// localEntry sets the times and the write ID of the L2 entry for a result that is in L1 for ttl, and
-// which it must not outlive (I11). An entry that is already inside the refresh window gets no refresh
-// time, because every hit would reload it.
-func (r *read) localEntry(local *l2.Copy, ttl time.Duration) *l2.Copy {
+// localEntry sets the times and the write ID of the L2 entry for a result that is in L1 for ttl more, and
+// which it must not outlive (I11). lifetime is all of the result's time there.
+func (r *read) localEntry(local *l2.Copy, ttl, lifetime time.Duration) *l2.Copy {
 	local.Asked, local.L1Until = r.sent, r.sent.Add(ttl)
 	local.Until = r.sent.Add(min(ttl, r.tiers.Registry.MaxAge(r.tiers.MaxAge(), r.basis.witnesses)))
 	local.WriteID = r.basis.writeID
-	if window := r.policy.RefreshWindow; window != policy.Off && ttl != Forever && ttl > window && r.loader != nil {
-		local.SetRefresh(r.sent.Add(ttl - window))
-	}
+	local.SetRefresh(r.refreshPoint(ttl, lifetime))
 	return local
 }
 
 // storeHit caches and returns an L1 hit.
 func (r *read) storeHit(hit *l1.Reading) Lookup {
-	found := lookupOf(hit)
 	r.keyStats.Found(r.key, hit.Left)
+	return r.copyHit(hit)
+}
+
+// copyHit is storeHit without counting a read.
+func (r *read) copyHit(hit *l1.Reading) Lookup {
+	found := lookupOf(hit)
 	r.basis = r.basisOf(&hit.Entry)
-	r.store(&found, r.localEntry(new(l2.Copy), found.TTL))
+	local := r.localEntry(new(l2.Copy), hit.Left, lifetimeOf(&hit.Entry))
+	if at, ok := local.RefreshAt(); ok && at <= r.sent { // this hit starts the refresh, unless another has
+		local.SetRefresh(r.nextLook(r.sent, hit.Left, 0))
+		if !r.isBeingRefreshed(hit) {
+			r.basis.refreshBefore = local.L1Until
+		}
+	}
+	r.store(&found, local)
 	return found
 }
 

@@ -98,11 +98,12 @@ func (c *Cache) markOf(record *invalidation.Record, key string) entry.Mark {
 }
 
 // markPuts keeps the invalidations that are already pending from making written values obsolete. If
-// those cannot be read, the values may be missed, which a cache allows.
+// those cannot be read, the values may be missed, which a cache allows. Every written value passes here.
 func (c *Cache) markPuts(ctx context.Context, puts []l1.KeyFill) {
 	record, _ := c.tiers.CurrentPrefixes(ctx)
 	for i := range puts {
 		puts[i].Fill.Body.Validity.Mark = c.markOf(record, puts[i].Key)
+		c.anchorSpelling(ctx, &puts[i])
 	}
 }
 
@@ -117,7 +118,7 @@ func (c *Cache) markPut(ctx context.Context, key string, fill *l1.Fill) {
 // while the obsolete value is there. After a failure, that refusal is the only harm.
 func (c *Cache) removeIfObsolete(ctx context.Context, key string) {
 	if reading, err := c.readVerified(ctx, key, 0); err == nil && reading.Kind == l1.Obsolete {
-		c.l1.Invalidate(ctx, []string{key}, l1.Remains{TombstoneTTL: c.rules.Remains().TombstoneTTL})
+		c.l1.Invalidate(ctx, []string{key}, l1.Remains{TombstoneTTL: c.rules.Remains().TombstoneTTL, StoreValues: true})
 	}
 }
 

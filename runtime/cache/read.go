@@ -116,14 +116,17 @@ func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
 	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
 	reads[0].syncErr = c.syncPrefixes(ctx, latest, loaderCallOf(ctx))
 	c.sendFastReads(ctx, reads)
-	if item := (Item{}); reads[0].awaitFastRead(ctx, new(unlimited), &item) { // saves allocating a load
-		reads[0].recordInput(loaderCallOf(ctx), &item)
-		return item
+	var item Item
+	if !reads[0].awaitFastRead(ctx, new(unlimited), &item) { // which saves allocating a load
+		l := &load{read: reads[0], ctx: ctx}
+		c.run(ctx, []*load{l}, unlimited)
+		reads[0], item = l.read, l.Item
 	}
-	l := &load{read: reads[0], ctx: ctx}
-	c.run(ctx, []*load{l}, unlimited)
-	l.recordInput(loaderCallOf(ctx), &l.Item)
-	return l.Item
+	reads[0].recordInput(loaderCallOf(ctx), &item)
+	if !latest && loaderCallOf(ctx) == nil { // the others only inspect the entry
+		reads[0].refreshIfDue(ctx)
+	}
+	return item
 }
 
 // AtHand is Get where this process has the answer; false, at once, where it has not.

@@ -3,21 +3,70 @@ package cache
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
-// startRefresh renews a copy whose refresh point has passed, in the background;
-// the hit that found it is answered from the copy all the same.
+// lifetimeOf returns how long an entry lives in all. It is exact for a dated entry, and otherwise too long.
+func lifetimeOf(e *entry.Entry) time.Duration {
+	if e.Token != (entry.Token{}) || e.IssuedAt == 0 || e.Until == entry.Never {
+		return Forever
+	}
+	return time.Duration(e.Until-e.IssuedAt) * time.Millisecond
+}
+
+// refreshPoint returns from when hits refresh a result that has so much of its lifetime left, or 0 if none does.
+func (r *read) refreshPoint(left, lifetime time.Duration) l2.Instant {
+	window := r.policy.RefreshWindow
+	if window == policy.Off || r.loader == nil || left == Forever || r.rules.FitsRefreshWindow(lifetime) {
+		return 0
+	}
+	return r.sent.Add(max(left-window, 0))
+}
+
+// noteShortLifetime warns once that refresh-window does not apply to a loaded value.
+func (l *load) noteShortLifetime() {
+	isValue := l.Lookup.Kind == Value && !l.absentTTL && httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind == httpvalue.Complete
+	if l.value.Dated && isValue && !l.warnedOfWindow.Swap(true) {
+		l.warn(fmt.Sprintf("a value expires without a refresh, because its TTL of %s is within refresh-window = %s; "+
+			"to refresh such values, shorten the window", l.value.TTL.Round(time.Millisecond), policy.Text(l.policy.RefreshWindow)))
+	}
+}
+
+// isBeingRefreshed reports whether Redis would refuse the refresh token of a hit.
+func (c *Cache) isBeingRefreshed(hit *l1.Reading) bool {
+	e := &hit.Entry
+	age := time.Duration(e.Until-e.IssuedAt)*time.Millisecond - hit.Left
+	return e.Token != (entry.Token{}) && age >= 0 && age < c.policy.LeaseTTL
+}
+
+// refreshIfDue starts the refresh for an L1 hit. It runs on the reader's goroutine, whose context is still
+// valid. Without a free slot it does not ask for the token, or every hit would take it and give it back.
+func (r *read) refreshIfDue(reader context.Context) {
+	if r.basis.refreshBefore == 0 || r.loader == nil { // a waiter may have another configuration
+		return
+	}
+	if active, _ := r.limiter.Usage(); active < r.policy.Loads.MaxConcurrent {
+		r.startRefresh(reader, r.key, r.basis.refreshBefore)
+	}
+}
+
+// startRefresh renews an entry whose refresh point has passed, in the background, unless this process
+// is already doing so. The hit that found it is answered all the same.
 func (c *Cache) startRefresh(reader context.Context, key string, l1Until l2.Instant) {
-	ctx := c.backgroundContext(reader)
-	c.start(func() { c.refresh(ctx, key, l1Until) }) // a closed cache refreshes nothing
+	if _, running := c.refreshing.LoadOrStore(key, nil); !running {
+		ctx := c.backgroundContext(reader)
+		c.start(func() { c.refresh(ctx, key, l1Until) }) // a closed cache refreshes nothing
+	}
 }
 
 // backgroundContext returns the context of a load that a reader causes but does not wait for.
@@ -36,8 +85,9 @@ func (c *Cache) refresh(ctx context.Context, key string, l1Until l2.Instant) {
 	l := &load{read: read{Cache: c, key: key, mode: modeRefresh}, ctx: ctx}
 	defer func() { // also runs if the loader calls runtime.Goexit
 		l.reportRefreshFailure()
+		c.refreshing.Delete(key) // first, because a hit that finds it has taken the refresh point for nothing
 		now := c.l2.Now()
-		c.l2.RetryRefresh(key, l.nextLook(now, l1Until.Sub(now)))
+		c.l2.RetryRefresh(key, l.nextLook(now, l1Until.Sub(now), l.postponed))
 	}()
 	c.run(c.life, []*load{l}, unlimited)
 }
@@ -56,13 +106,7 @@ func (l *load) routeRefresh(kind l1.Kind, reading *l1.Reading) {
 		return
 	default: // another instance has refreshed the entry, or is doing so
 		l.counts.refreshes.Followed.Add(1)
-		found := lookupOf(reading)
-		l.basis = l.basisOf(&reading.Entry)
-		local := l.localEntry(new(l2.Copy), found.TTL)
-		if reading.Left <= l.policy.RefreshWindow {
-			local.SetRefresh(l.nextLook(l.sent, reading.Left))
-		}
-		l.store(&found, local)
+		l.copyHit(reading)
 	}
 	l.advance(stepDone)
 }
@@ -123,10 +167,10 @@ func (l *load) refreshBackoff() time.Duration {
 // nextLook is when to look again at a value with so much of its life left: when
 // whoever refreshes it had time to, and before it ends. After its own failure, an instance
 // waits until the backoff has ended.
-func (l *load) nextLook(now l2.Instant, left time.Duration) l2.Instant {
-	wait := l.refreshPause()
-	if l.postponed > 0 {
-		wait = min(l.postponed, l.policy.LeaseTTL)
+func (c *Cache) nextLook(now l2.Instant, left, backoff time.Duration) l2.Instant {
+	wait := c.refreshPause()
+	if backoff > 0 {
+		wait = min(backoff, c.policy.LeaseTTL)
 	}
 	return now.Add(min(wait, left/2))
 }

@@ -115,6 +115,7 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	if grant.Bypass != NotDegraded {
 		r.counts.Bypassed.Add(1)
 	}
+	l.refreshIfDue(ctx)
 	c.recordRead(&l.Item, time.Since(began))
 	grant.Lookup = l.Lookup
 	return grant, l.Err
@@ -163,6 +164,10 @@ func (r *Remote) readOrLease(l *load, noWait bool) {
 func (r *Remote) handOver(l *load) Grant {
 	loads, ctx := []*load{l}, context.WithoutCancel(l.ctx)
 	defer l.release(ctx, loads)
+	if l.spellingOf(ctx, l.key) != "" { // a ticket cannot carry an input (I44)
+		l.bypass(FillRefused)
+		return Grant{}
+	}
 	if !l.acquireSlot(l.ctx, loads) {
 		l.finish(Lookup{}, l.Err)
 		return Grant{}

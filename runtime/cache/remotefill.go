@@ -31,10 +31,11 @@ func (r *Remote) Fill(ctx context.Context, key, ticket string, res loader.Result
 	if err != nil {
 		return 0, err
 	}
+	l.ctx = context.WithoutCancel(ctx)
 	if err := l.setRemoteResult(res); err != nil {
 		return 0, err
 	}
-	l.ctx, l.value.Body.Validity.Generation = context.WithoutCancel(ctx), generation
+	l.value.Body.Validity.Generation = generation
 	if !c.enter() {
 		return 0, ErrClosed
 	}

@@ -120,11 +120,11 @@ type load struct {
 	bookmark  l1.Bookmark
 	value     l1.Fill
 	tags      []string
-	anchored  *entry.Witness // the anchor that a caller's entry depends on; may be nil
-	coalesced []string       // the keys of the coalesced call, if this load made it
-	backedOff time.Duration  // the key's backoff after a failure
-	postponed time.Duration  // how long all instances pause after this refresh failed
-	localOnly bool           // the result must not be stored in L1
+	anchors   []entry.Witness // that the result depends on
+	coalesced []string        // the keys of the coalesced call, if this load made it
+	backedOff time.Duration   // the key's backoff after a failure
+	postponed time.Duration   // how long all instances pause after this refresh failed
+	localOnly bool            // the result must not be stored in L1
 	noStore   bool
 	keepsOld  bool   // the result is an origin's failure, so the entry that it would replace stays
 	absentTTL bool   // absent-ttl decides how long the result is cached

@@ -214,12 +214,15 @@ func (k *Keyspace) swapFor(key string, change Change, old *entry.Entry) (swap l1
 	if !c.policy.Type.Sole() {
 		swap.Grace = c.policy.Grace()
 	}
+	lifetime := time.Until(time.UnixMilli(change.Expiry.At)) // the local clock does not decide the expiry
 	switch swap.ExpiresAt = change.Expiry.At; {
 	case swap.ExpiresAt == 0:
 		swap.TTL, err = c.putTTL(change.Expiry.TTL)
-	case old == nil || swap.ExpiresAt != old.Until: // the local clock only serves to enforce max-ttl
-		_, err = c.putTTL(max(time.Until(time.UnixMilli(swap.ExpiresAt)), time.Millisecond))
+		lifetime = swap.TTL
+	case old == nil || swap.ExpiresAt != old.Until:
+		_, err = c.putTTL(max(lifetime, time.Millisecond))
 	}
+	swap.Dated = c.rules.FitsRefreshWindow(lifetime)
 	return swap, OpPut, err
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/stamp"
 )
@@ -26,6 +27,8 @@ type basis struct {
 	witnesses []entry.Witness
 	guard     *stamp.Guard // over witnesses; nil without any
 	untracked error        // why witnesses is incomplete
+
+	refreshBefore l2.Instant // the expiry of an L1 hit whose reader should start its refresh; otherwise 0
 
 	replacedLoader bool // the result comes from a loader that is no longer current, or from such a result
 }
@@ -125,8 +128,10 @@ func (c *Cache) takeBookmark(ctx context.Context, loads []*load) {
 func (l *load) mayFill() bool { return l.leased || l.marker != "" }
 
 // tracksInputs reports whether the result for a key depends on what its load reads. A caller's entry
-// always does, because it depends on its plain key.
-func (c *Cache) tracksInputs(key string) bool { return c.policy.Tags || caller.IsEntryKey(key) }
+// always does, because it depends on its plain key, and so does a key that was spelled in another way.
+func (c *Cache) tracksInputs(ctx context.Context, key string) bool {
+	return c.policy.Tags || caller.IsEntryKey(key) || c.spellingOf(ctx, key) != ""
+}
 
 var errOtherGroup = errors.New("its loader read a namespace of another client")
 
@@ -170,7 +175,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 		}
 		tags = nil
 	}
-	if !l.tracksInputs(l.key) {
+	if !l.tracksInputs(l.ctx, l.key) {
 		return
 	}
 	deps = deps.With(l.tiers.Self.Name, tags)
@@ -225,7 +230,7 @@ func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 
 // retainInputs protects the grace period of results (I26). They are stored even if it fails.
 func (c *Cache) retainInputs(ctx context.Context, loads []*load) {
-	if len(loads) == 0 || !c.tracksInputs(loads[0].key) || c.rules.MaxGrace() <= 0 {
+	if len(loads) == 0 || !c.tracksInputs(ctx, loads[0].key) || c.rules.MaxGrace() <= 0 {
 		return
 	}
 	fills := make([]*l1.Fill, len(loads))

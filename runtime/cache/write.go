@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/codec"
+	"github.com/cocache/cocache/runtime/internal/rediserr"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -200,6 +201,10 @@ func (c *Cache) written(op Op, err error) error {
 	if err == nil {
 		c.tiers.Counts.Sent.Add(1)
 		return nil
+	}
+	if rediserr.Classify(errors.Unwrap(err)).StoreValue {
+		c.noteStoreValue()
+		return errStoreValue
 	}
 	if saidNo(err) && c.notices.denied.Due() { // one that is away is told by its client
 		c.log.Warn("Redis rejected a write", "write", op.String(), "error", err)

@@ -42,8 +42,12 @@ func (w Writer) Write(ctx context.Context, key string, op Op, run func(context.C
 
 // Delete removes a key and all that is remembered of it.
 func (w Writer) Delete(ctx context.Context, in Deleter, key string, op Op) (existed bool, err error) {
+	remove := in.Delete
+	if copies, ok := in.(copyDeleter); ok && !w.cache.policy.Type.Sole() {
+		remove = copies.DeleteCopy
+	}
 	err = w.Write(ctx, key, op, func(ctx context.Context) (bool, error) {
-		existed, err = in.Delete(ctx, key)
+		existed, err = remove(ctx, key)
 		return err == nil, err
 	})
 	return existed, err
@@ -52,6 +56,11 @@ func (w Writer) Delete(ctx context.Context, in Deleter, key string, op Op) (exis
 // Deleter is the part of L1 that deletes.
 type Deleter interface {
 	Delete(ctx context.Context, key string) (existed bool, err error)
+}
+
+// copyDeleter is the part of *l1.Namespace with which a cache deletes.
+type copyDeleter interface {
+	DeleteCopy(ctx context.Context, key string) (existed bool, err error)
 }
 
 // PutIfNewer stores a value with a version. Where values are copies, a version that is

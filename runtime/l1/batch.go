@@ -78,7 +78,7 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 			errs[i] = err
 			continue
 		}
-		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, ttl(p.Fill.TTL), e.tail, ttl(p.Fill.Keep())), i, len(e.tail), send)
+		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, ttl(p.Fill.TTL), e.tail, ttl(p.Fill.Keep()), flag(p.Fill.Dated)), i, len(e.tail), send)
 	}
 	t.Flush(send)
 	for i, p := range puts {

@@ -101,17 +101,26 @@ func (n *Namespace) writeVersion(ctx context.Context, s *script.Script, key stri
 // Delete removes whatever is under the key and what is remembered of it, and tells
 // every instance; existed is whether there was a value or a set.
 func (n *Namespace) Delete(ctx context.Context, key string) (existed bool, err error) {
+	return n.delete(ctx, key, true)
+}
+
+// DeleteCopy is Delete for a cache. It leaves a store's value as it is.
+func (n *Namespace) DeleteCopy(ctx context.Context, key string) (existed bool, err error) {
+	return n.delete(ctx, key, false)
+}
+
+func (n *Namespace) delete(ctx context.Context, key string, isStore bool) (existed bool, err error) {
 	sent := time.Now()
-	r, err := n.writeOne(ctx, script.Delete, key)
+	r, err := n.writeOne(ctx, script.Delete, key, writer(isStore))
 	n.remember(sent, err, failover.Write{Kind: invalidation.KindPurge, Key: key})
 	return yes(r, err)
 }
 
-// Evict removes the value, remembers its version for a tombstoneTTL, and tells every
+// Evict removes a cache's value, remembers its version for a tombstoneTTL, and tells every
 // instance.
 func (n *Namespace) Evict(ctx context.Context, key string, tombstoneTTL time.Duration) error {
 	sent := time.Now()
-	_, err := n.writeOne(ctx, script.Invalidate, key, "0", milliseconds(tombstoneTTL))
+	_, err := n.writeOne(ctx, script.Invalidate, key, "0", milliseconds(tombstoneTTL), writer(false))
 	n.remember(sent, err, failover.Write{Kind: invalidation.KindKey, Key: key})
 	return err
 }
@@ -132,11 +141,7 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 	if err != nil {
 		return 0, err
 	}
-	equalToo := "0"
-	if equal {
-		equalToo = "1"
-	}
-	r, err := n.writeVersion(ctx, script.PutIfNewer, key, f.Version, ttl(f.TTL), e.tail, equalToo, e.state[:1], ttl(f.Keep()))
+	r, err := n.writeVersion(ctx, script.PutIfNewer, key, f.Version, ttl(f.TTL), e.tail, flag(equal), e.state[:1], ttl(f.Keep()), flag(f.Dated))
 	if err == nil && r.Tag == script.TagAlike {
 		return n.alike(r, f)
 	}
@@ -169,7 +174,7 @@ func older(r script.Reply, err error) (current uint64, failure error) {
 // be stored; if the key is at that version or a later one, current is the key's.
 func (n *Namespace) DropIfNewer(ctx context.Context, key string, version uint64, remains Remains) (existed bool, current uint64, err error) {
 	r, err := n.writeVersion(ctx, script.DropIfNewer, key, version, fmt.Sprintf("%020d", version),
-		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL))
+		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL), writer(!remains.StoreValues))
 	if err == nil && r.Tag == script.TagDropped {
 		existed, err = yes(r, nil)
 		return existed, 0, err

@@ -107,6 +107,8 @@ type Fill struct {
 	// Unretained, if positive, is when Redis removes a fill that RetainWitnesses has not extended.
 	// TTL must then be finite. Puts must not set it.
 	Unretained time.Duration
+	// Dated makes the entry record the time of its write, from which readers can tell its exact lifetime.
+	Dated bool
 }
 
 // Keep returns how long the entry stays in Redis.
@@ -155,14 +157,7 @@ func (n *Namespace) fillCall(key string, token entry.Token, f Fill, buffer *[]by
 		return script.Call{}, fmt.Errorf("encode entry: %w", err)
 	}
 	draft := unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
-	versions, renews := "0", "0"
-	if f.Versions {
-		versions = "1"
-	}
-	if f.Renews {
-		renews = "1"
-	}
-	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), draft, versions, ttl(f.Keep())), nil
+	return script.Fill.Call(n.keys(key), string(token[:]), flag(f.Renews), ttl(f.TTL), draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)), nil
 }
 
 func filled(r script.Reply, err error) (Filled, error) {
@@ -207,7 +202,7 @@ func (n *Namespace) reclaimCall(key, content string, token entry.Token, leaseTTL
 	return script.Reclaim.Call(n.keys(key), hex.EncodeToString(sum[:]), string(token[:]), milliseconds(leaseTTL), milliseconds(tombstoneTTL))
 }
 
-// Put overwrites whatever is there and tells every instance.
+// Put overwrites whatever is there, except a store's value, and tells every instance.
 func (n *Namespace) Put(ctx context.Context, key string, f Fill) error {
 	return n.PutAll(ctx, []KeyFill{{Key: key, Fill: f}})[0]
 }
@@ -216,12 +211,14 @@ func (n *Namespace) Put(ctx context.Context, key string, f Fill) error {
 type Remains struct {
 	StaleTTL     time.Duration // how long it may be shown on
 	TombstoneTTL time.Duration // how long its version counts
+	// StoreValues leaves the values of a store as they are. Every cache sets it.
+	StoreValues bool
 }
 
 // Invalidate removes keys and tells every instance. It answers one error per key, nil
 // where it was done.
 func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []error {
-	return n.invalidateWith(ctx, keys, script.Invalidate, milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL))
+	return n.invalidateWith(ctx, keys, script.Invalidate, milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL), writer(!r.StoreValues))
 }
 
 // invalidateWith runs a script that takes any number of keys, with as few calls as Redis allows.
@@ -282,6 +279,21 @@ func (n *Namespace) keys(keys ...string) []string {
 		full[i] = all.String()[from:]
 	}
 	return full
+}
+
+func flag(set bool) string {
+	if set {
+		return "1"
+	}
+	return "0"
+}
+
+// writer returns the argument by which a script knows whether it may change a store's values (I43).
+func writer(isStore bool) string {
+	if isStore {
+		return "store"
+	}
+	return "cache"
 }
 
 func milliseconds(d time.Duration) string {

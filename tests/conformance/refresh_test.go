@@ -235,7 +235,22 @@ var refreshes = []claim{
 		}
 	}, everywhere},
 
-	{"G15", "a copy that begins inside the window is not refreshed: from L1, from a load, or past L1", func(w *world) {
+	{"G21", "a hit in L1 inside the window starts the refresh, with or without L2", func(w *world) {
+		for _, key := range []string{"with", "without"} {
+			w.source.set(key, "v1")
+			w.instance(soon).want(key, "v1")
+			w.source.set(key, "v2")
+			a := w.instance(soon, with(func(p *policy.Policy) { p.Local.Disabled = key == "without" }))
+			time.Sleep(500 * time.Millisecond) // the value is in its window by then
+			if found := a.get(key); found.Value != "v1" || found.Source != cache.FromL1 {
+				w.Fatalf("got %+v", found)
+			}
+			w.until("the refresh", func() bool { return a.Stats().Refreshes["loaded"] == 1 })
+			w.wantLoads(key, 2)
+		}
+	}, everywhere},
+
+	{"G15", "a value that lives no longer than the window is not refreshed: from L1, from a load, or past L1", func(w *world) {
 		a := w.instance(refreshing(800*time.Millisecond, 700*time.Millisecond))
 		other := w.instance()
 		w.do("SET", at("past"), laterFormat)

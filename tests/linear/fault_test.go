@@ -28,7 +28,7 @@ var faults = []struct {
 	{"a release compares no token", lasting, copies, []string{lua.Release}, `string.sub(head, 5, 28) ~= ARGV[1]`, `false`},
 	{"an invalidation leaves the token beside the copy", lasting, copies, []string{lua.Invalidate},
 		`'S' .. NONE`, `'S' .. string.sub(redis.call('GETRANGE', key, 0, 57), 5)`},
-	{"an invalidation leaves a lease", lasting, copies, []string{lua.Invalidate}, `redis.call('DEL', unpack(KEYS))`,
+	{"an invalidation leaves a lease", lasting, copies, []string{lua.Invalidate}, `redis.call('DEL', unpack(keys))`,
 		`if redis.call('GETRANGE', KEYS[1], 3, 3) ~= 'L' then redis.call('DEL', KEYS[1]) end`},
 	{"a reclaim does not look at the content", lasting, copies, []string{lua.Reclaim}, `redis.sha1hex(content) ~= ARGV[2]`, `false`},
 	{"a lease goes to two", lasting, copies, []string{lua.Read}, `if ends > now and issued <= now then`, `if false then`},

@@ -64,6 +64,7 @@ var (
 	KnownNames       = Kind{"!namespaces", Service}
 	LastPurge        = Kind{"!purges", Service}
 	Instances        = Kind{"!instances", Service}
+	Configurations   = Kind{"!configurations", Service}
 	Activity         = Kind{"!activity:v1:{instance}", Service}
 	History          = Kind{"!history:v1:{minute}", Service}
 	KeySamples       = Kind{"!key-samples:v1", Service}
@@ -80,7 +81,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
 		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		Checkpoint, KnownNames, LastPurge, Instances, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

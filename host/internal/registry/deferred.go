@@ -14,7 +14,6 @@ import (
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -82,18 +81,16 @@ func (v *Version) resolveRead(ctx context.Context, key string, mustKnow, mayLoad
 	return v.afterOpening(ctx)
 }
 
-// resolveKey implements directory.Namespace.ResolveKey. Only a URL in another spelling needs an open loader.
-func (v *Version) resolveKey(ctx context.Context, key string) (string, error) {
+// resolveWrite implements directory.Namespace.ResolveWrite. Only a URL in another spelling needs an open loader.
+func (v *Version) resolveWrite(ctx context.Context, key string) (*directory.Namespace, error) {
 	if httploader.IsNormalKey(key) {
-		return key, nil
+		return &v.api, nil
 	}
 	ns := v.resolve(ctx, key, true)
 	if ns == &v.api && (v.source.Deferred() || !v.fitsLoader()) { // it does not open here, but may run on another instance
-		if err := ns.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})[0].Err; err != nil {
-			return "", err
-		}
+		return ns, ns.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})[0].Err
 	}
-	return httpvalue.StoredKey(ns.Invalidator, key), nil
+	return ns, nil
 }
 
 // offerOpening lets reads open a loader that was deferred when the version was built.
@@ -102,7 +99,7 @@ func (v *Version) offerOpening() {
 	opener.local, _ = v.api.Reader.(localReader)
 	v.api.Reader = opener
 	if v.handles || v.config.Code().Engine == config.JS {
-		v.api.Resolve, v.api.ResolveKey = v.resolve, v.resolveKey
+		v.api.Resolve, v.api.ResolveWrite = v.resolve, v.resolveWrite
 	} else {
 		v.resolved.Store(true)
 	}

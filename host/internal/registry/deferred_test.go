@@ -15,12 +15,12 @@ func TestWriteFailsIfAnUnopenedScriptCannotInvalidateTheNormalSpelling(t *testin
 		f.define("shop", strings.Replace(returning("pages", "not a script"), "{ ", "{ invalidate-failure: error, ", 1))
 		v := f.mustAcquire("shop/pages")
 		defer v.Release()
-		if key, err := v.api.WrittenKey(f.Context(), spelling); key != spelling || err != nil {
+		if _, key, err := v.api.WrittenKey(f.Context(), spelling); key != spelling || err != nil {
 			f.Errorf("with Redis: %q, %v", key, err)
 		}
 		f.redis.Refuse("LOADING Redis is loading the dataset in memory")
 		defer f.redis.Refuse("")
-		if key, err := v.api.WrittenKey(f.Context(), spelling); !errors.As(err, new(*cache.WriteError)) {
+		if _, key, err := v.api.WrittenKey(f.Context(), spelling); !errors.As(err, new(*cache.WriteError)) {
 			f.Errorf("without Redis: %q, %v", key, err)
 		}
 	})

@@ -45,20 +45,25 @@ func (i Instance) Name() string { return i.Host + "/" + i.ID }
 type Roster struct {
 	reports  Reports[Instance]
 	identity Instance // without ConfigDigest
-	digest   atomic.Value
-	changed  chan struct{}
+
+	configurations Reports[Configuration] // by digest
+	configuration  atomic.Pointer[Configuration]
+	changed        chan struct{}
 }
 
 // New gives this instance a random ID. The version is that of the program.
 func New(redis records.Redis, version string) *Roster {
 	host, _ := os.Hostname() // only a label
-	return &Roster{reports: Reports[Instance]{Redis: redis, Key: records.Instances.Key(), Urgent: true}, changed: make(chan struct{}, 1),
+	r := &Roster{reports: Reports[Instance]{Redis: redis, Key: records.Instances.Key(), Urgent: true}, changed: make(chan struct{}, 1),
 		identity: Instance{ID: strings.ToLower(rand.Text()[:10]), Host: host, Version: version, Started: time.Now()}}
+	r.configurations = Reports[Configuration]{Redis: redis, Key: records.Configurations.Key()}
+	r.configuration.Store(new(Configuration))
+	return r
 }
 
 func (r *Roster) describe() Instance {
 	self := r.identity
-	self.ConfigDigest, _ = r.digest.Load().(string)
+	self.ConfigDigest = r.configuration.Load().Digest
 	return self
 }
 
@@ -67,8 +72,16 @@ func (r *Roster) Run(ctx context.Context) {
 	id := r.identity.ID
 	ticker := time.NewTicker(reportInterval)
 	defer ticker.Stop()
+	var published *Configuration
+	var publishedAt time.Time
 	for ctx.Err() == nil {
-		_ = r.reports.Publish(ctx, id, r.describe(), reportTTL) // repeated at the next tick
+		wasListed, _ := r.reports.Renew(ctx, id, r.describe(), reportTTL) // repeated at the next tick
+		if c := r.configuration.Load(); c != published || !wasListed || time.Since(publishedAt) >= configurationInterval {
+			published = nil
+			if len(c.Namespaces) == 0 || r.configurations.Publish(ctx, c.Digest, *c, configurationTTL) == nil {
+				published, publishedAt = c, time.Now()
+			}
+		}
 		select {
 		case <-ctx.Done():
 		case <-ticker.C:
@@ -80,9 +93,9 @@ func (r *Roster) Run(ctx context.Context) {
 	_ = r.reports.Withdraw(ctx, id) // otherwise the report expires
 }
 
-// SetConfigDigest notes the active configuration, and has Run publish the report now. It does not wait.
-func (r *Roster) SetConfigDigest(digest string) {
-	r.digest.Store(digest)
+// SetConfiguration notes the active configuration, and has Run publish the report now. It does not wait.
+func (r *Roster) SetConfiguration(c Configuration) {
+	r.configuration.Store(&c)
 	wait.Notify(r.changed)
 }
 

@@ -67,6 +67,13 @@ func (w *Writer) Failure(ctx context.Context, key string, err error) {
 	w.add(ctx, e)
 }
 
+// Warn records a warning of the service.
+func (w *Writer) Warn(message string) {
+	if w != nil {
+		w.add(context.Background(), Entry{Kind: "log", Level: levelName(slog.LevelWarn), Message: message})
+	}
+}
+
 func (w *Writer) add(ctx context.Context, e Entry) {
 	e.Message, e.Key = w.clean(e.Message), w.clean(e.Key)
 	e.RequestID, _ = ctx.Value(requestIDKey{}).(string)

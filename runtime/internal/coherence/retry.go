@@ -54,7 +54,9 @@ func (n *Namespace) retryBatch(ctx context.Context, b invalidation.Batch) []erro
 
 // floorsOnly is for values that may have been invalidated long ago, and so must leave no stale copy.
 func (n *Namespace) floorsOnly() l1.Remains {
-	return l1.Remains{TombstoneTTL: n.rules.Load().Remains().TombstoneTTL}
+	remains := n.rules.Load().Remains()
+	remains.StaleTTL = 0
+	return remains
 }
 
 // resend sends invalidations that have failed or were lost, records the outcomes, and returns one

@@ -103,7 +103,9 @@ func isErrorResponse(b entry.Body) bool {
 
 // Value returns the fill for a value that has been validated.
 func (r *Rules) Value(value []byte, contentType string, ttl time.Duration) l1.Fill {
-	return r.fillOf(string(value), contentType, ttl)
+	f := r.fillOf(string(value), contentType, ttl)
+	f.Dated = r.FitsRefreshWindow(ttl)
+	return f
 }
 
 func (r *Rules) fillOf(payload, contentType string, ttl time.Duration) l1.Fill {
@@ -132,8 +134,11 @@ func (r *Rules) validity() entry.Validity {
 }
 
 // Classify returns the kind of a reading for this namespace. A value is unreadable if
-// it has another codec, or lacks the digest that a store requires.
+// it has another codec, or lacks the digest that a store requires. A cache treats a store's value like a store's set (I43).
 func (r *Rules) Classify(reading *l1.Reading) l1.Kind {
+	if reading.Entry.Digest != "" && reading.Entry.State == entry.Value && !r.Policy.Type.Sole() {
+		return l1.ForeignType
+	}
 	if reading.Kind != l1.Hit && reading.Kind != l1.Expired || reading.Entry.State != entry.Value {
 		return reading.Kind
 	}

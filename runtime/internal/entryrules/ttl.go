@@ -40,6 +40,12 @@ func jitter(ttl time.Duration, percent int, factor float64) time.Duration {
 	return ttl
 }
 
+// FitsRefreshWindow reports whether a value's whole lifetime is within the refresh window. Such a value just
+// expires, because every hit would reload it. Its entry is dated, so that all readers come to the same result.
+func (r *Rules) FitsRefreshWindow(lifetime time.Duration) bool {
+	return r.Policy.RefreshWindow != policy.Off && lifetime <= r.Policy.RefreshWindow
+}
+
 // StaleTTL returns how long a value may be served after an invalidation. It is 0 for stores,
 // where no load will replace the value.
 func (r *Rules) StaleTTL() time.Duration {
@@ -51,7 +57,7 @@ func (r *Rules) StaleTTL() time.Duration {
 
 // Remains returns what an invalidation leaves in L1.
 func (r *Rules) Remains() l1.Remains {
-	remains := l1.Remains{StaleTTL: r.StaleTTL()}
+	remains := l1.Remains{StaleTTL: r.StaleTTL(), StoreValues: !r.Policy.Type.Sole()}
 	if r.Policy.Type.Versioned() {
 		remains.TombstoneTTL = r.Policy.TombstoneTTL
 	}

@@ -49,6 +49,7 @@ type Class struct {
 	Moved        bool // another cluster node owns the slot
 	AuthFailed   bool // the reply rejected the credentials, not the command
 	WrongType    bool // the key holds another Redis type
+	StoreValue   bool // a cache's write has found the value of a store
 
 	reason string // see Describe
 }
@@ -65,6 +66,7 @@ var replies = map[string]Class{
 	"READONLY ":    {Kind: ReadOnly, Outage: true, Reconnect: true, reason: "Redis is a read-only replica (READONLY)"},
 	"NOPROTO":      {Kind: Other, Outage: true, Reconnect: true},
 	"WRONGTYPE ":   {Kind: Other, WrongType: true},
+	"STOREVALUE ":  {Kind: Other, StoreValue: true},
 	"OOM ":         {Kind: Memory, reason: "Redis is out of memory (OOM)"},
 	"NOREPLICAS ":  {Kind: NoReplicas, reason: "Redis rejects writes because it has too few replicas (NOREPLICAS)"},
 	"MISCONF ":     {Kind: Misconf, reason: "Redis rejects writes because it cannot persist to disk (MISCONF)"},

@@ -46,7 +46,7 @@ var (
 			TagExpired: {"now", "entry", "refresh"},
 		})
 	Fill = New("fill", lua.Fill,
-		[]string{"token", "renews", "ttl", "draft", "versions", "keep"},
+		[]string{"token", "renews", "ttl", "draft", "versions", "keep", "dated"},
 		Replies{TagStored: {"now", "version", "id"}, TagRefused: now, TagOutdated: now})
 	Release = New("release", lua.Release,
 		[]string{"token", "age"},
@@ -55,10 +55,10 @@ var (
 		[]string{"not-after", "sha1", "token", "lease-ttl", "tombstone-ttl"},
 		Replies{TagLate: now, TagLease: now, TagChanged: now})
 	Put = New("put", lua.Put,
-		[]string{"not-after", "channel", "frame", "state", "ttl", "tail", "keep"},
+		[]string{"not-after", "channel", "frame", "state", "ttl", "tail", "keep", "dated"},
 		Replies{TagLate: now, TagStored: now})
 	Invalidate = New("invalidate", lua.Invalidate,
-		[]string{"not-after", "channel", "frame", "stale-ttl", "tombstone-ttl"},
+		[]string{"not-after", "channel", "frame", "stale-ttl", "tombstone-ttl", "writer"},
 		Replies{TagLate: now, TagDone: now})
 	InvalidateCopies = New("invalidate-copies", lua.InvalidateCopies,
 		[]string{"not-after", "channel", "frame", "tombstone-ttl", "mark"},
@@ -67,16 +67,16 @@ var (
 		[]string{"not-after", "channel", "frame", "revision", "record"},
 		Replies{TagLate: now, TagDone: now, TagConflict: {"now", "record"}})
 	Delete = New("delete", lua.Delete,
-		[]string{"not-after", "channel", "frame"},
+		[]string{"not-after", "channel", "frame", "writer"},
 		Replies{TagLate: now, TagDone: {"now", "existed"}})
 	PutIfMatch = New("put-if-match", lua.PutIfMatch,
 		[]string{"not-after", "channel", "frame", "condition", "state", "ttl", "tail"},
 		Replies{TagLate: now, TagStored: now, TagSame: now, TagUnmatched: {"now", "digest"}})
 	PutIfNewer = New("put-if-newer", lua.PutIfNewer,
-		[]string{"not-after", "channel", "frame", "ttl", "tail", "equal", "format", "keep"},
+		[]string{"not-after", "channel", "frame", "ttl", "tail", "equal", "format", "keep", "dated"},
 		Replies{TagLate: now, TagStored: now, TagSame: now, TagAlike: {"now", "entry"}, TagOlder: {"now", "version"}})
 	DropIfNewer = New("drop-if-newer", lua.DropIfNewer,
-		[]string{"not-after", "channel", "frame", "version", "tombstone-ttl", "stale-ttl"},
+		[]string{"not-after", "channel", "frame", "version", "tombstone-ttl", "stale-ttl", "writer"},
 		Replies{TagLate: now, TagDropped: {"now", "existed"}, TagSame: now, TagOlder: {"now", "version"}})
 	SetRead = New("set-read", lua.SetRead,
 		[]string{"not-after", "most"},
@@ -98,7 +98,7 @@ var (
 		[]string{"not-after", "token", "new-token", "lease-ttl"},
 		Replies{TagLate: now, TagHeld: {"now", "left"}, TagRefused: now})
 	Swap = New("swap", lua.Swap,
-		[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace"},
+		[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace", "dated", "writer"},
 		Replies{TagLate: now, TagDone: now, TagConflict: {"now", "revision"}})
 	Classify = New("classify", lua.Classify, []string{"not-after"},
 		Replies{TagLate: now, TagValue: {"now", "format", "codec"}, TagForeignType: now, TagMiss: now})

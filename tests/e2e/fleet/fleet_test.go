@@ -42,6 +42,7 @@ func TestFleet(t *testing.T) {
 		"responses":        func(t *testing.T) { testResponses(t, binary) },
 		"queued":           func(t *testing.T) { testQueuedInvalidation(t, binary) },
 		"tenant's handler": func(t *testing.T) { testTenantsHandler(t, binary) },
+		"type conflict":    func(t *testing.T) { testTypeConflict(t, binary) },
 		"killed writer":    func(t *testing.T) { testKilledPrefixWriter(t, binary) },
 	} {
 		t.Run(name, func(t *testing.T) {

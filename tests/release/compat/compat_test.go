@@ -82,6 +82,7 @@ func testRelease(t *testing.T, release released.Release, current string, current
 	if release.AtLeast("0.5.0") {
 		isFirst := release == released.Version("0.5.0")
 		parallel(t, "fetch handler old writer", func(t *testing.T) { testFetchHandler(t, old, current, false) })
+		parallel(t, "spellings of a handler's URL", func(t *testing.T) { testSpellings(t, old, current) })
 		parallel(t, "fetch handler new writer", func(t *testing.T) { testFetchHandler(t, current, old, isFirst) })
 		parallel(t, "SDKs", func(t *testing.T) { testSDKs(t, release, current) })
 		maps.Copy(pairs, pairTests{

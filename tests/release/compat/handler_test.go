@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"reflect"
 	"regexp"
 	"slices"
@@ -126,6 +127,34 @@ func testFetchHandler(t *testing.T, writerBinary, readerBinary string, reloads b
 		if (got != before) != slices.Contains(invalidated, e.name) {
 			t.Errorf("%s: after the invalidations, the response is from call %s; it was from call %s", e.name, got, before)
 		}
+	}
+}
+
+// testSpellings checks that a release which invalidates a URL as it is spelled reaches what the current build
+// has loaded or written under that spelling.
+func testSpellings(t *testing.T, oldBinary, currentBinary string) {
+	var calls atomic.Int64
+	counter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprint(w, calls.Add(1))
+	}))
+	t.Cleanup(counter.Close)
+	env := []string{"REDIS=" + redistest.Start(t).Addr, "ORIGIN=" + counter.URL}
+	old, current := launch(t, oldBinary, "testdata/handler.yaml", env...), launch(t, currentBinary, "testdata/handler.yaml", env...)
+	old.running.AwaitReady(t)
+	current.running.AwaitReady(t)
+	for _, path := range []string{"/names/caf%c3%a9", "/names/a%40b"} {
+		key := "app/keys/" + url.PathEscape(path)
+		callOf := func() string { return current.running.Send("GET "+path, "").Header.Get("X-Call") }
+		before := callOf()
+		if again := callOf(); again != before {
+			t.Errorf("%s is not cached: calls %s and %s", path, before, again)
+		}
+		old.expect(write("DELETE "+key, "", ""))
+		servicetest.Eventually(t, path+" is loaded again", func() bool { return callOf() != before })
+
+		current.expect(write("PUT "+key, `"put"`, "Content-Type: application/json"), get(key, `"put"`))
+		old.expect(write("DELETE "+key, "", ""))
+		servicetest.Eventually(t, "the value written to "+path+" is gone", func() bool { return callOf() != "" })
 	}
 }
 

@@ -229,9 +229,9 @@ func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, m *match)
 // newFill is httploader.NewFill for a read of m.key.
 func (p *Proxy) newFill(ctx context.Context, r *httploader.Request, m *match) (*httploader.Fill, context.Context) {
 	if m.who != nil { // the cache makes its entry depend on the plain key, and gives that to the loader
-		return httploader.NewFill(caller.With(ctx, m.who), r, m.who.Key)
+		return httploader.NewFill(httploader.WithSpelling(caller.With(ctx, m.who), r, m.key), r, m.who.Key)
 	}
-	fill, ctx := httploader.NewFill(ctx, r, m.key)
+	fill, ctx := httploader.NewFill(httploader.WithSpelling(ctx, r, m.key), r, m.key)
 	fill.Preview = cache.Preview
 	if m.isVariant {
 		url := r.Key()

@@ -19,9 +19,15 @@ func (p *Proxy) InvalidateAll(ctx context.Context, keys []string) []cache.Invali
 // NormalKey returns the key under which a URL is stored, for the operations that bypass the Proxy.
 func (p *Proxy) NormalKey(url string) string { return p.URLs().NormalKey(url) }
 
+// WrittenKey is NormalKey for a write, which must use the returned context.
+func (p *Proxy) WrittenKey(ctx context.Context, url string) (context.Context, string) {
+	ctx, put := p.normalPut(ctx, cache.Put{Key: url})
+	return ctx, put.Key
+}
+
 // Put implements directory.Cache.
 func (p *Proxy) Put(ctx context.Context, key string, value []byte, o cache.PutOptions) error {
-	put := p.normalPut(cache.Put{Key: key, Value: value, PutOptions: o})
+	ctx, put := p.normalPut(ctx, cache.Put{Key: key, Value: value, PutOptions: o})
 	return p.cache.Put(ctx, put.Key, put.Value, put.PutOptions)
 }
 
@@ -29,17 +35,18 @@ func (p *Proxy) Put(ctx context.Context, key string, value []byte, o cache.PutOp
 func (p *Proxy) PutAll(ctx context.Context, puts []cache.Put) []error {
 	puts = slices.Clone(puts)
 	for i, put := range puts {
-		puts[i] = p.normalPut(put)
+		ctx, puts[i] = p.normalPut(ctx, put) //nolint:fatcontext // it grows only for URLs in other spellings
 	}
 	return p.cache.PutAll(ctx, puts)
 }
 
 // normalPut gives a value the key and the tags that a response for its URL would have.
-func (p *Proxy) normalPut(put cache.Put) cache.Put {
+func (p *Proxy) normalPut(ctx context.Context, put cache.Put) (context.Context, cache.Put) {
 	if r, ok := p.loader.PlainRequest(put.Key); ok {
 		put.Key, put.Tags = r.Key(), put.Tags.With(r.WithTags(nil)...)
+		ctx = httploader.WithSpelling(ctx, &r, put.Key)
 	}
-	return put
+	return ctx, put
 }
 
 // Purge invalidates a URL or a prefix of a route, on the given hosts if keys have one.

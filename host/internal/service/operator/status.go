@@ -39,6 +39,11 @@ func (o *Operator) Instances(ctx context.Context) []roster.Instance {
 	return all
 }
 
+// Conflicts describes the namespaces that this instance and one of the others do not agree on.
+func (o *Operator) Conflicts(ctx context.Context, instances []roster.Instance) []string {
+	return o.Roster.Conflicts(ctx, instances)
+}
+
 // RedisWarnings returns the risks of Redis's memory settings. It reads them again.
 func (o *Operator) RedisWarnings(ctx context.Context) []string { return o.Capacity.Warnings(ctx) }
 

@@ -203,8 +203,8 @@ func (r *Reloader) reload(ctx context.Context, dryRun bool) (done admin.Reloaded
 	}
 	if len(changed) == 0 {
 		if !dryRun {
-			r.opts.Backend.UseCredentials(cfg.Redis)    // the same values may now come from other files
-			r.opts.Roster.SetConfigDigest(cfg.Digest()) // or be written differently
+			r.opts.Backend.UseCredentials(cfg.Redis)      // the same values may now come from other files
+			r.opts.Roster.SetConfiguration(describe(cfg)) // or be written differently
 		}
 		return done, nil
 	}
@@ -287,6 +287,19 @@ func (r *Reloader) apply(ctx context.Context, cfg *config.Config) error {
 	r.opts.Replication.Apply(cfg)
 	r.opts.Region.Apply(cfg)
 	r.opts.Mirror.Apply(cfg)
-	r.opts.Roster.SetConfigDigest(cfg.Digest())
+	r.opts.Roster.SetConfiguration(describe(cfg))
 	return nil
+}
+
+// describe returns what other instances compare with their own configurations.
+func describe(cfg *config.Config) roster.Configuration {
+	forms := map[string]string{}
+	for _, ns := range cfg.Namespaces {
+		p := ns.Policy.WithDefaults()
+		forms[ns.Name] = fmt.Sprintf("a %s with codec %s", ns.Type(), p.Codec)
+		if p.Tags {
+			forms[ns.Name] += " and tags"
+		}
+	}
+	return roster.Configuration{Digest: cfg.Digest(), Namespaces: forms}
 }
