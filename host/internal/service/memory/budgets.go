@@ -15,7 +15,7 @@ func LoaderBudget() int64 { return available() / 3 }
 
 // available returns the container's limit as it was last read, or else the machine's memory.
 func available() int64 {
-	if limit := knownContainerLimit(); limit > 0 {
+	if limit := knownContainerLimit().Bytes; limit > 0 {
 		return limit
 	}
 	if total, err := memlimit.FromSystem(); err == nil {
@@ -25,7 +25,7 @@ func available() int64 {
 }
 
 // knownContainerLimit is ContainerLimit as it was last read.
-func knownContainerLimit() int64 {
+func knownContainerLimit() Limit {
 	if limit := lastLimit.Load(); limit != nil {
 		return *limit
 	}

@@ -1,10 +1,13 @@
 package memory
 
 import (
+	"cmp"
 	"io/fs"
+	"iter"
 	"math"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,64 +16,96 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// lastLimit is the latest result of ContainerLimit, which is too slow to call often.
-var lastLimit atomic.Pointer[int64]
+// Limit is the memory that the cgroups allow this process. The zero Limit is none.
+type Limit struct {
+	// Bytes is the lowest limit of the process's cgroup and of its ancestors, and at most the machine's memory.
+	Bytes int64
+	// IsOwn reports that the process's own cgroup sets Bytes. Other programs share the limit of an ancestor, and
+	// the machine.
+	IsOwn bool
+}
 
-// ContainerLimit returns the memory limit of this process's cgroup (v1 or v2) in bytes. That is the
-// lower of memory.max and memory.high, above which the kernel throttles the process. It returns 0
-// if there is no limit or the limit cannot be read.
-func ContainerLimit() int64 {
+// lastLimit is the latest result of ContainerLimit, which is too slow to call often.
+var lastLimit atomic.Pointer[Limit]
+
+// ContainerLimit reads the limit of cgroup v1 or v2. It includes memory.high, above which the kernel
+// throttles the process. A limit that cannot be read is none.
+func ContainerLimit() Limit {
 	hard, err := memlimit.FromCgroup()
 	if err != nil {
 		hard = 0
 	}
-	limit := lowestLimit(os.DirFS("/"), int64(min(hard, math.MaxInt64)))
+	machine, err := memlimit.FromSystem()
+	if err != nil {
+		machine = math.MaxInt64
+	}
+	limit := readLimit(os.DirFS("/"), int64(min(hard, math.MaxInt64)), int64(machine))
 	lastLimit.Store(&limit)
 	return limit
 }
 
-// lowestLimit lowers limit to the memory.high of the process's cgroup and of its ancestors. A limit
-// of 0 is none.
-func lowestLimit(root fs.FS, limit int64) int64 {
-	for _, dir := range cgroupDirs(root) {
-		text, _ := fs.ReadFile(root, path.Join(dir, "memory.high")) // the root cgroup has no such file
-		high, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
-		if err == nil && high > 0 && (limit == 0 || high < limit) {
-			limit = high
+// readLimit completes hard, which is the lowest hard limit of all ancestors, or 0.
+func readLimit(root fs.FS, hard, machine int64) Limit {
+	lowest := cmp.Or(hard, math.MaxInt64)
+	own := int64(math.MaxInt64)
+	for dir, isOwn := range cgroupDirs(root) {
+		lowest = min(lowest, readBytes(root, dir, "memory.high"))
+		if isOwn {
+			for _, name := range []string{"memory.high", "memory.max", "memory.limit_in_bytes"} {
+				own = min(own, readBytes(root, dir, name))
+			}
 		}
 	}
-	return limit
+	if lowest == math.MaxInt64 {
+		return Limit{}
+	}
+	return Limit{Bytes: min(lowest, machine), IsOwn: own == lowest && own < machine}
 }
 
-// cgroupDirs returns the directories of the process's cgroup v2 and of its visible ancestors.
-func cgroupDirs(root fs.FS) (dirs []string) {
+// readBytes returns the largest number if the file is missing or sets no limit.
+func readBytes(root fs.FS, dir, name string) int64 {
+	text, _ := fs.ReadFile(root, path.Join(dir, name))
+	if bytes, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && bytes > 0 {
+		return bytes
+	}
+	return math.MaxInt64
+}
+
+// cgroupDirs yields the directories of the process's memory cgroup and of its visible ancestors, and whether
+// each is the process's own.
+func cgroupDirs(root fs.FS) iter.Seq2[string, bool] {
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // other systems have neither file
 	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo")
-	_, rest, found := strings.Cut("\n"+string(groups), "\n0::")
-	group, _, _ := strings.Cut(rest, "\n")
-	if !found || slices.Contains(strings.Split(group, "/"), "..") { // outside of the cgroup namespace
-		return nil
+	group, mount := v1Group.FindSubmatch(groups), v1Mount
+	if group == nil {
+		group, mount = v2Group.FindSubmatch(groups), v2Mount
 	}
-	for line := range strings.Lines(string(mounts)) {
-		mount, _, isV2 := strings.Cut(line, " - cgroup2 ")
-		fields := strings.Fields(mount)
-		if !isV2 || len(fields) < 5 {
-			continue
+	return func(yield func(string, bool) bool) {
+		if group == nil || slices.Contains(strings.Split(string(group[1]), "/"), "..") { // outside of the namespace
+			return
 		}
-		mounted, mountPoint := unescape(fields[3]), unescape(fields[4])
-		below, visible := strings.CutPrefix(group+"/", strings.TrimSuffix(mounted, "/")+"/")
-		if !visible {
-			continue
-		}
-		dir := path.Join(".", mountPoint)
-		dirs = append(dirs, dir)
-		for name := range strings.FieldsFuncSeq(below, func(r rune) bool { return r == '/' }) {
-			dir = path.Join(dir, name)
-			dirs = append(dirs, dir)
+		for _, m := range mount.FindAllStringSubmatch(string(mounts), -1) {
+			mounted, mountPoint := unescape(m[1]), unescape(m[2])
+			below, visible := strings.CutPrefix(string(group[1])+"/", strings.TrimSuffix(mounted, "/")+"/")
+			own := path.Clean("/" + below)
+			for dir := own; visible; dir = path.Dir(dir) {
+				if !yield(path.Join(".", mountPoint, dir), dir == own) {
+					return
+				}
+				visible = dir != "/"
+			}
 		}
 	}
-	return dirs
 }
+
+// These find the process's memory cgroup in /proc/self/cgroup, and the root and the mount point of each of its
+// mounts in /proc/self/mountinfo.
+var (
+	v1Group = regexp.MustCompile(`(?m)^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$`)
+	v2Group = regexp.MustCompile(`(?m)^0::(.*)$`)
+	v1Mount = regexp.MustCompile(`(?m)^\S+ \S+ \S+ (\S+) (\S+) .*- cgroup .*\bmemory\b`)
+	v2Mount = regexp.MustCompile(`(?m)^\S+ \S+ \S+ (\S+) (\S+) .*- cgroup2 `)
+)
 
 // unescape decodes a path of mountinfo.
 var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace

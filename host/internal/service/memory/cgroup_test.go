@@ -31,8 +31,50 @@ func TestMemoryHighLowersTheLimit(t *testing.T) {
 		for dir, text := range c.high {
 			root[dir+"/memory.high"] = &fstest.MapFile{Data: []byte(text)}
 		}
-		if got := lowestLimit(root, c.hard); got != c.want {
+		if got := readLimit(root, c.hard, 1000).Bytes; got != c.want {
 			t.Errorf("%s: limit %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyTheLimitOfTheOwnCgroupIsTheServices(t *testing.T) {
+	const machine, unlimitedV1 = 1000, "9223372036854771712"
+	const v2 = "30 22 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw\n"
+	v1 := func(mounted string) string {
+		return "31 22 0:27 / /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu\n" +
+			"32 22 0:28 " + mounted + " /sys/fs/cgroup/memory rw shared:5 - cgroup cgroup rw,memory\n" + v2
+	}
+	const service, pod = "0::/slice/service\n", "5:cpu:/other\n4:memory:/pods/a\n0::/\n"
+	const own, ownV1 = "slice/service/memory.max", "memory/pods/a/memory.limit_in_bytes"
+	type files = map[string]string
+	for name, c := range map[string]struct {
+		cgroup, mounts string
+		files          files
+		hard           int64
+		want           Limit
+	}{
+		"a container":        {"0::/\n", v2, files{"memory.max": "800"}, 800, Limit{800, true}},
+		"a unit":             {service, v2, files{own: "800"}, 800, Limit{800, true}},
+		"memory.high":        {service, v2, files{"slice/service/memory.high": "500"}, 800, Limit{500, true}},
+		"as high as its pod": {service, v2, files{own: "800", "slice/memory.max": "800"}, 800, Limit{800, true}},
+		"above the machine":  {"0::/\n", v2, files{"memory.max": "2000"}, 2000, Limit{machine, false}},
+		"of an ancestor":     {service, v2, files{own: "max", "memory.max": "800"}, 800, Limit{800, false}},
+		"a lower ancestor":   {service, v2, files{own: "800", "slice/memory.high": "500"}, 800, Limit{500, false}},
+		"none":               {service, v2, files{own: "max"}, 0, Limit{}},
+		"v1":                 {pod, v1("/"), files{ownV1: "800"}, 800, Limit{800, true}},
+		"v1, a subtree":      {pod, v1("/pods/a"), files{"memory/memory.limit_in_bytes": "800"}, 800, Limit{800, true}},
+		"v1, of the node":    {pod, v1("/"), files{ownV1: unlimitedV1}, 900, Limit{900, false}},
+		"v1, none":           {pod, v1("/"), files{ownV1: unlimitedV1}, 0, Limit{}},
+	} {
+		root := fstest.MapFS{
+			"proc/self/cgroup":    {Data: []byte(c.cgroup)},
+			"proc/self/mountinfo": {Data: []byte(c.mounts)},
+		}
+		for file, text := range c.files {
+			root["sys/fs/cgroup/"+file] = &fstest.MapFile{Data: []byte(text + "\n")}
+		}
+		if got := readLimit(root, c.hard, machine); got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
 }

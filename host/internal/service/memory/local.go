@@ -34,6 +34,7 @@ type Local struct {
 
 	mu      sync.Mutex // held while values are evicted
 	loaders int        // guarded by mu; the reservations
+	trials  int64      // guarded by mu; the bytes of ReserveForTrial
 }
 
 // NewLocal returns a budget for a service without loaders.
@@ -54,20 +55,28 @@ func (l *Local) Resize(s Settings) {
 // ReserveForLoader returns when the loaders' share is free of cached values, and keeps it so until release
 // is called. It must precede the start of a script, a module or a plug-in.
 func (l *Local) ReserveForLoader() (release func()) {
-	l.countLoader(1)
-	return sync.OnceFunc(func() { l.countLoader(-1) })
+	return l.reserve(1, 0)
 }
 
-func (l *Local) countLoader(change int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.loaders += change
-	l.apply()
+// ReserveForTrial is ReserveForLoader for code that will not serve. It frees only so many bytes of the share.
+func (l *Local) ReserveForTrial(bytes int64) (release func()) { return l.reserve(0, bytes) }
+
+func (l *Local) reserve(loaders int, trialBytes int64) (release func()) {
+	add := func(loaders int, trialBytes int64) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.loaders += loaders
+		l.trials += trialBytes
+		l.apply()
+	}
+	add(loaders, trialBytes)
+	return sync.OnceFunc(func() { add(-loaders, -trialBytes) })
 }
 
 // apply needs mu to be held.
 func (l *Local) apply() {
-	limit := l.settings.Load().localLimit(l.loaders > 0)
+	s := l.settings.Load()
+	limit := max(s.localLimit(l.loaders > 0)-l.trials, s.localLimit(true))
 	if limit == l.Budget.Limit() {
 		return
 	}
@@ -75,7 +84,7 @@ func (l *Local) apply() {
 	l.Budget.SetLimit(limit)
 	if excess > 0 {
 		l.log.Info("evicted cached values, because their memory budget has shrunk",
-			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0)
+			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0 || l.trials > 0)
 	}
 	if excess > ampleHeadroom/4 {
 		debug.FreeOSMemory() // Go would take minutes to return the pages
@@ -118,9 +127,10 @@ func (s Settings) remainder(limit int64, hasLoaders bool) int64 {
 	return bytes
 }
 
-// ownLimit returns the lower of the container's limit and GOMEMLIMIT, or 0 if there is neither.
+// ownLimit returns the memory that is meant for the service alone, or 0 if none is. That is the lower of the
+// container's own limit and GOMEMLIMIT. A GOMEMLIMIT above the available memory reserves nothing.
 func ownLimit() int64 {
-	if knownContainerLimit() == 0 && goLimit() == math.MaxInt64 {
+	if !knownContainerLimit().IsOwn && goLimit() > available() {
 		return 0
 	}
 	return min(available(), goLimit())

@@ -13,13 +13,14 @@ const mebibyte = 1 << 20
 // inContainer makes the budgets follow that limit for the rest of the test.
 func inContainer(t *testing.T, limit int64) {
 	t.Setenv("GOMEMLIMIT", "")
-	previous := lastLimit.Swap(&limit)
+	previous := lastLimit.Swap(&Limit{Bytes: limit, IsOwn: limit > 0})
 	t.Cleanup(func() { lastLimit.Store(previous) })
 }
 
 func TestTheBudgetForCachedValues(t *testing.T) {
 	for name, c := range map[string]struct {
 		container, goLimit int64 // in MiB, as are the results
+		shared             bool
 		settings           Settings
 		alone, withLoaders int64
 	}{
@@ -33,10 +34,16 @@ func TestTheBudgetForCachedValues(t *testing.T) {
 		"more for loaders":    {container: 2048, settings: Settings{LoaderBytes: 1200 * mebibyte}, alone: 1365, withLoaders: 512},
 		"more for buffers":    {container: 2048, settings: Settings{BufferBytes: 456 * mebibyte}, alone: 965, withLoaders: 512},
 		"GOMEMLIMIT, tenants": {container: 8192, goLimit: 2048, settings: Settings{HasTenants: true}, alone: 819, withLoaders: 819},
+		"a shared limit":      {container: 8192, shared: true, alone: 2048, withLoaders: 2048},
+		"GOMEMLIMIT below it": {container: 8192, shared: true, goLimit: 2048, alone: 1365, withLoaders: 819},
+		"GOMEMLIMIT above it": {container: 8192, shared: true, goLimit: 9000, alone: 2048, withLoaders: 2048},
 		"a lower GOMEMLIMIT":  {container: 8192, goLimit: 2048, alone: 1365, withLoaders: 819},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inContainer(t, c.container*mebibyte)
+			if c.shared {
+				lastLimit.Store(&Limit{Bytes: c.container * mebibyte})
+			}
 			if c.goLimit > 0 {
 				t.Setenv("GOMEMLIMIT", "set")
 				defer debug.SetMemoryLimit(debug.SetMemoryLimit(c.goLimit * mebibyte))
@@ -86,5 +93,19 @@ func TestALoaderStartsOnlyWhenItsShareIsFree(t *testing.T) {
 	releaseSecond()
 	if got := local.Budget.Limit(); got != whole {
 		t.Errorf("without loaders the budget is %d, want %d", got, whole)
+	}
+}
+
+func TestATrialFreesWhatItNeedsOfTheLoadersShare(t *testing.T) {
+	inContainer(t, 2048*mebibyte)
+	local := NewLocal(Settings{}, slog.Default())
+	whole := local.Budget.Limit()
+	for need, want := range map[int64]int64{0: 0, 100 * mebibyte: 100 * mebibyte, 2000 * mebibyte: LoaderBudget()} {
+		release := local.ReserveForTrial(need)
+		during := local.Budget.Limit()
+		release()
+		if after := local.Budget.Limit(); whole-during != want || after != whole {
+			t.Errorf("a trial of %d bytes takes %d, want %d, and keeps %d", need, whole-during, want, whole-after)
+		}
 	}
 }

@@ -25,29 +25,29 @@ const (
 // Follow follows containerLimit until ctx ends, because a container can be resized while it runs.
 // It calls resized after each change. It also keeps Go's soft memory limit below the container's,
 // unless GOMEMLIMIT or the embedding program has chosen one, and removes that limit in the end.
-func Follow(ctx context.Context, containerLimit func() int64, resized func(), log *slog.Logger) {
+func Follow(ctx context.Context, containerLimit func() Limit, resized func(), log *slog.Logger) {
 	limit := containerLimit()
 	ownsSoftLimit := os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64
-	if ownsSoftLimit && limit > 0 {
+	if ownsSoftLimit && limit.Bytes > 0 {
 		log.Info("Go memory limit follows the cgroup; set GOMEMLIMIT to override",
-			"cgroup-bytes", limit, "go-bytes", softLimit(limit, liveHeap()))
+			"cgroup-bytes", limit.Bytes, "go-bytes", softLimit(limit.Bytes, liveHeap()))
 	}
 	resized() // the limit may have changed during the start
 	for {
-		if ownsSoftLimit && limit > 0 {
-			debug.SetMemoryLimit(softLimit(limit, liveHeap()))
+		if ownsSoftLimit && limit.Bytes > 0 {
+			debug.SetMemoryLimit(softLimit(limit.Bytes, liveHeap()))
 		}
 		wait.Sleep(ctx, adjustInterval)
 		previous := limit
 		limit = containerLimit()
-		if ownsSoftLimit && previous > 0 && (limit == 0 || ctx.Err() != nil) {
+		if ownsSoftLimit && previous.Bytes > 0 && (limit.Bytes == 0 || ctx.Err() != nil) {
 			debug.SetMemoryLimit(math.MaxInt64)
 		}
 		if ctx.Err() != nil {
 			return
 		}
 		if limit != previous {
-			log.Info("the container's memory limit has changed", "cgroup-bytes", limit)
+			log.Info("the container's memory limit has changed", "cgroup-bytes", limit.Bytes)
 			resized()
 		}
 	}

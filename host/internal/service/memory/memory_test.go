@@ -48,7 +48,8 @@ func TestFollow(t *testing.T) {
 				container.Store(c.container)
 				ctx, cancel := context.WithCancel(t.Context())
 				var announced atomic.Int64
-				go Follow(ctx, container.Load, func() { announced.Store(container.Load()) }, slog.New(slog.DiscardHandler))
+				read := func() Limit { return Limit{Bytes: container.Load()} }
+				go Follow(ctx, read, func() { announced.Store(container.Load()) }, slog.New(slog.DiscardHandler))
 				check("at start", c.wantAtStart)
 				container.Store(c.resized)
 				time.Sleep(adjustInterval)
