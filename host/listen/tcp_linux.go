@@ -18,6 +18,15 @@ func (c *conn) Acknowledged() (bytes int64) {
 	return bytes
 }
 
+func (c *conn) Unacknowledged() (bytes int64) {
+	c.control(func(fd int) {
+		if queued, err := unix.IoctlGetUint32(fd, unix.SIOCOUTQ); err == nil {
+			bytes = int64(queued)
+		}
+	})
+	return bytes
+}
+
 func (c *conn) LimitBuffering() {
 	c.control(func(fd int) {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentBytes) // it only saves memory

@@ -369,3 +369,49 @@ func TestRoomOfAStalledClientGoesToTheNewestWaiter(t *testing.T) {
 		}
 	})
 }
+
+// sharedPipe is one stream of a connection whose client acknowledges 150 KB per second.
+type sharedPipe struct {
+	idle
+	began  time.Time
+	queued int64
+}
+
+func (p sharedPipe) Acknowledged() int64   { return time.Since(p.began).Milliseconds() * 150 }
+func (p sharedPipe) Unacknowledged() int64 { return p.queued }
+
+func TestOtherStreamsAreNoProgress(t *testing.T) {
+	for name, c := range map[string]struct {
+		window, queued int64 // the first is per second
+		cutAfter       time.Duration
+	}{
+		"no window":                {cutAfter: watchInterval + MaxStall},
+		"a small window":           {window: 32 << 10},
+		"in a slow socket's queue": {queued: 600_000, cutAfter: watchInterval + 4*time.Second + MaxStall},
+	} {
+		bubble(t, func(w *world) {
+			w.budget.SetLimit(mib)
+			server, reader := net.Pipe()
+			conn := sharedPipe{idle{server}, time.Now(), c.queued}
+			client := &Client{Conn: conn, Shared: conn}
+			h := w.holder("a", client, nil)
+			h.Hold(7*mib, Essential)
+			go func() {
+				defer h.End()
+				_, _ = client.Write(server, make([]byte, 7*mib))
+			}()
+			waiting := w.wait(w.holder("a", nil, nil))
+			for c.window > 0 && len(waiting) == 0 {
+				if _, err := io.CopyN(io.Discard, reader, c.window); err != nil {
+					w.Fatal(err)
+				}
+				time.Sleep(time.Second)
+			}
+			err := <-waiting
+			if took := time.Since(conn.began); (err == nil) != (c.cutAfter > 0) || err == nil && took != c.cutAfter {
+				w.Errorf("%s: the waiter got %v after %v", name, err, took)
+			}
+			_ = reader.Close()
+		})
+	}
+}

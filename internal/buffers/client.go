@@ -20,6 +20,8 @@ type Client struct {
 	// Anonymous is set for the visitor of a route.
 	Anonymous bool
 	Conn      Conn
+	// Shared is set if other answers use Conn at the same time, as HTTP/2 streams do.
+	Shared SharedConn
 
 	writing atomic.Bool
 	written atomic.Int64
@@ -35,6 +37,12 @@ type Conn interface {
 	// LimitBuffering is called for a further reader of a large value.
 	// The value counts once, but the kernel would copy megabytes of it for each.
 	LimitBuffering()
+}
+
+// SharedConn is a connection whose progress may be that of other answers.
+type SharedConn interface {
+	// Unacknowledged returns the bytes that were written and have not reached the client, or 0 if that is unknown.
+	Unacknowledged() int64
 }
 
 type clientKey struct{}
@@ -54,8 +62,12 @@ func ClientOf(ctx context.Context) *Client {
 func (c *Client) Write(w io.Writer, p []byte) (written int, err error) {
 	c.writing.Store(true)
 	defer c.writing.Store(false)
+	size := piece
+	if c.Shared != nil { // only a finished write shows that the client has let this stream go on
+		size = progress
+	}
 	for {
-		n, err := w.Write(p[written:min(written+piece, len(p))])
+		n, err := w.Write(p[written:min(written+size, len(p))])
 		written += n
 		c.written.Add(int64(n))
 		if err != nil || written == len(p) {
@@ -69,6 +81,7 @@ type watch struct {
 	timer                 *time.Timer
 	since                 time.Time // of the client's last progress
 	written, acknowledged int64     // by then
+	end                   int64     // the position in a shared connection after the client's last write
 }
 
 func (w *watch) stop() {
@@ -93,8 +106,15 @@ func (h *Holder) checkClient() {
 	w := &h.watch
 	written := h.client.written.Load()
 	acknowledged := h.client.Conn.Acknowledged()
+	idle := h.room == nil || !h.client.writing.Load()
+	if shared := h.client.Shared; shared != nil {
+		if idle || written != w.written || w.end == 0 {
+			w.end = acknowledged + shared.Unacknowledged()
+		}
+		acknowledged = min(acknowledged, w.end) // what follows belongs to other streams
+	}
 	switch {
-	case h.room == nil || !h.client.writing.Load() || max(written-w.written, acknowledged-w.acknowledged) >= progress:
+	case idle || max(written-w.written, acknowledged-w.acknowledged) >= progress:
 		w.since = time.Now()
 		w.written = written
 		w.acknowledged = acknowledged

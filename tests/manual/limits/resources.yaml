@@ -32,7 +32,7 @@ limits:
     beyond: 503 `overloaded`, or `LIMITED overloaded` over the Redis protocol
   - name: Time in which a client must read 64 KiB, while other answers wait for its room
     constant: internal/buffers.MaxStall
-    scope: connection
+    scope: connection or HTTP/2 stream
     beyond: Its connection or HTTP/2 stream is closed.
   - name: Request bodies in flight
     field: limits.max-inflight-bytes

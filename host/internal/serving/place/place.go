@@ -20,6 +20,8 @@ type Place interface {
 	Leave()
 	// Acknowledged returns the bytes that the client has acknowledged, or 0 if that is unknown.
 	Acknowledged() int64
+	// Unacknowledged returns the written bytes that it has yet to acknowledge, or 0 if that is unknown.
+	Unacknowledged() int64
 	// LimitBuffering keeps the kernel from copying megabytes that the client has not asked for.
 	LimitBuffering()
 }
@@ -44,9 +46,10 @@ func Of(ctx context.Context) Place {
 
 type none struct{}
 
-func (none) AwaitClaim()         {}
-func (none) Claim()              {}
-func (none) Unclaim()            {}
-func (none) Leave()              {}
-func (none) Acknowledged() int64 { return 0 }
-func (none) LimitBuffering()     {}
+func (none) AwaitClaim()           {}
+func (none) Claim()                {}
+func (none) Unclaim()              {}
+func (none) Leave()                {}
+func (none) Acknowledged() int64   { return 0 }
+func (none) Unacknowledged() int64 { return 0 }
+func (none) LimitBuffering()       {}

@@ -32,6 +32,9 @@ func (f *Frame) Holder() *buffers.Holder {
 	if f.held == nil {
 		f.held = &answer{Place: place.Of(f.Request.Context()), w: f.w}
 		f.held.client = buffers.Client{Anonymous: f.listener.Anonymous, Conn: f.held}
+		if f.Request.ProtoMajor >= 2 {
+			f.held.client.Shared = f.held
+		}
 		f.held.Holder = buffers.NewHolder(f.handler.Buffers(), &f.held.client, nil)
 	}
 	return f.held.Holder
