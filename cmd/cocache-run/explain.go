@@ -167,7 +167,7 @@ func (s *sheet) witnesses(kind string, list *[]admin.ExplainedWitness) {
 	}
 	for _, w := range *list {
 		if w.Namespace == "" {
-			s.line(kind, "in a namespace that the token cannot see", w.State)
+			s.line(kind, "in a namespace that the token may not read", w.State)
 		} else {
 			s.line(kind, quotedName(w.Tag, w.Key)+" in "+w.Namespace, w.State)
 		}

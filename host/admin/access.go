@@ -4,7 +4,9 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -70,16 +72,18 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 	return refused
 }
 
-// maySeeKeys reports whether the token may be shown the keys and tags of a namespace, given its storage
-// name. That takes the read scope in the namespace, or the admin scope, to which verify lists keys too.
+// maySeeKeys reports whether the token may be shown the keys of a namespace, given its storage name.
 func (c *call) maySeeKeys(storageName string) bool {
-	return c.maySeeKeysOf(c.client.NameOf(storageName))
+	return c.client.SeesKeys(c.client.NameOf(storageName))
 }
 
-// maySeeKeysOf is maySeeKeys for the client's name of a namespace.
-func (c *call) maySeeKeysOf(name string) bool {
-	token := c.client.Token()
-	return token.May(tenant.Read) && token.Sees(name) || token.May(tenant.Admin) && c.client.Sees(name)
+// visibleFailure hides the message of a failed load from a token that may not see the namespace's keys. name is
+// the client's name of the namespace, and f may be nil.
+func (c *call) visibleFailure(name string, f *figures.Failure) *figures.Failure {
+	if f == nil || c.client.SeesKeys(name) {
+		return f
+	}
+	return &figures.Failure{At: f.At, Message: tenantlog.Hidden}
 }
 
 // scanLimiter is implemented by a Service that limits the scans of tenants.

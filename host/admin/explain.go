@@ -93,7 +93,7 @@ func (c *call) explain() *problem.Problem {
 		return problem.Of(c.Request.Context(), err)
 	}
 	out := explained(c.client.NameOf(c.space.Name), c.keyAsAsked(), e)
-	addValidity(&out, e.Validity, &c.client)
+	addValidity(&out, e.Validity, c.client.KeyViewer())
 	return c.answer(c.addDetails(out, e))
 }
 

@@ -46,7 +46,7 @@ type fleetAnswer struct {
 }
 
 func (c *call) viewer() fleet.Viewer {
-	return fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"), SeesKeys: c.maySeeKeysOf,
+	return fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"), SeesKeys: c.client.SeesKeys,
 		NameOf: func(storage string) (string, bool) {
 			return c.client.NameOf(storage), c.client.SeesQualified(nsname.Parse(storage).String())
 		}}
@@ -54,6 +54,9 @@ func (c *call) viewer() fleet.Viewer {
 
 func (c *call) showFleet(service fleetService) *problem.Problem {
 	answer := fleetAnswer{View: service.FleetView(c.Request.Context(), c.viewer())}
+	for i, ns := range answer.Namespaces {
+		answer.Namespaces[i].LastError = c.visibleFailure(ns.Name, ns.LastError)
+	}
 	if token := c.client.Token(); token.Tenant != "" {
 		answer.Tenant = token.Tenant
 		answer.Scopes = token.Scopes

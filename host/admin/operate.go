@@ -60,16 +60,16 @@ func (c *call) stateOf(n *Namespace) NamespaceState {
 		state.Figures = &counted
 	}
 	if n.Loader != nil {
-		health := n.Loader.health(counted)
+		health := c.loaderHealth(n, counted)
 		state.Loader = &health
 	}
 	return state
 }
 
-func (l *Loader) health(counted figures.Figures) LoaderHealth {
-	h := LoaderHealth{Engine: l.Engine, Status: "ok"}
-	last, ended := l.Times.LastFailure()
-	h.LastError = last
+func (c *call) loaderHealth(n *Namespace, counted figures.Figures) LoaderHealth {
+	h := LoaderHealth{Engine: n.Loader.Engine, Status: "ok"}
+	last, ended := n.Loader.Times.LastFailure()
+	h.LastError = c.visibleFailure(c.client.NameOf(n.Name), last)
 	switch {
 	case last != nil && !ended:
 		h.Status = "failing"
@@ -85,7 +85,7 @@ func (c *call) loader() *problem.Problem {
 		return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "the namespace has no loader"}
 	}
 	counted := c.metrics.Figures(c.space.Name)
-	return c.answer(LoaderState{l.health(counted), l.Digest, *cmp.Or(counted.Loader, &figures.Loader{})})
+	return c.answer(LoaderState{c.loaderHealth(c.space, counted), l.Digest, *cmp.Or(counted.Loader, &figures.Loader{})})
 }
 
 func (c *call) reload() *problem.Problem {

@@ -7,7 +7,7 @@ import (
 )
 
 // ExplainedWitness is a tag or a key that an entry depends on. Tags and keys are text, or
-// {"b64": "…"}. Only the state is given if the token cannot see the namespace.
+// {"b64": "…"}. Only the state is given if the token may not see the namespace's keys.
 type ExplainedWitness struct {
 	Namespace string `json:"namespace,omitempty"`
 	Tag       any    `json:"tag,omitempty"`
@@ -33,7 +33,7 @@ func addValidity(out *Explanation, v *explain.Validity, client access.Viewer) {
 		*list = append(*list, shown)
 	}
 	out.L1.Obsolete = string(v.Obsolete)
-	if v.Prefix != "" {
+	if v.Prefix != "" && client.Sees(out.Namespace) {
 		out.L1.Prefix = jsonform.NameOf(v.Prefix)
 	}
 	if tags != nil {

@@ -1,6 +1,9 @@
 package httpapi
 
-import "github.com/cocache/cocache/host/problem"
+import (
+	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/host/problem"
+)
 
 // readLogs returns the namespace's recent loader output and failures from all instances.
 func (c *call) readLogs() *problem.Problem {
@@ -8,8 +11,12 @@ func (c *call) readLogs() *problem.Problem {
 		return refused
 	}
 	page, refused := c.logs.Serve(c.Request.Context(), c.space.Name, c.query)
-	if refused == nil {
-		c.writeReport(page)
+	if refused != nil {
+		return refused
 	}
-	return refused
+	if !c.client.SeesLog(c.Namespace) {
+		tenantlog.HideText(page)
+	}
+	c.writeReport(page)
+	return nil
 }

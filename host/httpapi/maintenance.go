@@ -53,10 +53,10 @@ func (c *call) explain() *problem.Problem {
 	}
 	if !c.space.Type().Sole() {
 		key := httpvalue.StoredKey(c.space.Maintenance.Space, c.Key)
-		showKeys := c.client.Token().May(tenant.Read) || c.client.Token().May(tenant.Admin)
+		showKeys := c.client.SeesKeys(c.Namespace)
 		details.Invalidations = tenantlog.InvalidationsOf(c.logs).Explain(c.Request.Context(), c.space.Name, key, e, showKeys)
 	}
-	c.writeJSON(c.explanation(c.space.Name, jsonform.NameOf(c.Key), e, &c.client, details))
+	c.writeJSON(c.explanation(c.space.Name, jsonform.NameOf(c.Key), e, c.client.KeyViewer(), details))
 	return nil
 }
 

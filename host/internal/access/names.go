@@ -53,6 +53,27 @@ func (r *Request[N]) SeesQualified(name string) bool {
 	return r.Sees(name)
 }
 
+// SeesKeys reports whether the token may be shown a namespace's keys and tags, and the errors of its loads, which
+// can quote them. That takes the read scope in the namespace, or the admin scope, to which verify lists keys too.
+func (r *Request[N]) SeesKeys(name string) bool {
+	return r.token.May(tenant.Read) && r.token.Sees(name) || r.token.May(tenant.Admin) && r.Sees(name)
+}
+
+// SeesLog is SeesKeys for the text of a namespace's log, which the loader's authors need too.
+func (r *Request[N]) SeesLog(name string) bool {
+	return r.SeesKeys(name) || r.token.May(tenant.Deploy) && r.token.Sees(name)
+}
+
+// KeyViewer returns a Viewer that sees only the namespaces whose keys the token may see.
+func (r *Request[N]) KeyViewer() Viewer { return keyViewer{r, r.SeesKeys} }
+
+type keyViewer struct {
+	Viewer
+	seesKeys func(name string) bool
+}
+
+func (v keyViewer) Sees(name string) bool { return v.seesKeys(name) }
+
 // TenantIDs is implemented by a Directory that has the namespaces of tenants.
 type TenantIDs interface {
 	// TenantID returns the ID of the tenant that has a name now, or "".

@@ -25,7 +25,7 @@ function keyPath(namespace, key) {
 
 /** @param {Api.Witness[]} [witnesses] */
 const listed = (witnesses) => witnesses?.map(({ namespace, tag, key, state }) =>
-  `${namespace ? `${JSON.stringify(tag ?? key)} in ${namespace}` : "in a namespace that the token cannot see"} (${state})`)
+  `${namespace ? `${JSON.stringify(tag ?? key)} in ${namespace}` : "in a namespace that the token may not read"} (${state})`)
 
 /**
  * Describes an entry, such as "value, expires in 4 min, size 537".
