@@ -25,7 +25,7 @@ func (l *Loader) fields() field.Section {
 	limits := &l.Limits
 	return field.Section{
 		{Name: "settings", Doc: "string settings passed to the loader", Value: field.Settings(&l.Settings)},
-		{Name: "secrets", Doc: "values substituted for {{secret:name}} in request headers, query strings and form bodies", Value: secrets(&l.Secrets)},
+		{Name: "secrets", Doc: "values substituted for {{secret:name}} in request headers, query strings and form bodies", Value: secrets(&l.Secrets, l.Engine)},
 		{Name: "allow", Doc: "what the loader may access; everything else is denied", Value: field.Nested(field.Section{
 			{Name: "http", Doc: "allowed origins as scheme://host[:port]; the first label of the host may be *", Example: "https://api.example.com",
 				Value: endpoint.Origins(&l.AllowHTTP)},
@@ -64,7 +64,7 @@ var secretNames = field.Names{
 }
 
 // secrets is a mapping from names of the user's own to secrets.
-func secrets(dst *map[string]Secret) field.Value {
+func secrets(dst *map[string]Secret, engine Engine) field.Value {
 	return field.Value{Shape: field.Named, Names: secretNames, Fields: new(Secret).fields(),
 		Read: func(r *field.Reader, n *document.Node) {
 			if !r.IsMapping(n) {
@@ -86,7 +86,11 @@ func secrets(dst *map[string]Secret) field.Value {
 			var all field.Section
 			for _, name := range slices.Sorted(maps.Keys(*dst)) {
 				s := (*dst)[name]
-				all = append(all, field.Field{Name: name, Value: field.Nested(s.fields())})
+				fields := s.fields()
+				if engine == HTTP { // it refuses the others
+					fields = field.Section{*fields.Find("value")}
+				}
+				all = append(all, field.Field{Name: name, Value: field.Nested(fields)})
 			}
 			return all
 		}}
@@ -123,7 +127,10 @@ func (r *reader) handlerOrigin(at *document.Node, l *Loader) {
 		r.without("applies only to a script with a fetch handler", at)
 	case !capability.AllowsOrigin(l.AllowHTTP, l.Origin):
 		r.without("is not an allowed origin; add it to loader.allow.http", at)
+	default:
+		return
 	}
+	l.Origin = ""
 }
 
 // neighbours checks the namespaces that a loader may read. Defaults may name a

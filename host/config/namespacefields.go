@@ -45,7 +45,11 @@ func (c *Config) namespacesValue(r *reader) field.Value {
 			var all field.Section
 			for i := range c.Namespaces {
 				ns := &c.Namespaces[i]
-				all = append(all, field.Field{Name: ns.Name, Value: ns.Value()})
+				v := ns.Value()
+				if l := ns.Loader; l != nil && l.HTTP != nil { // any written value would limit the routes too
+					v.Fields.Find("loads").Fields.Find("max-concurrent").Absent = !l.HTTP.LimitsForwards
+				}
+				all = append(all, field.Field{Name: ns.Name, Value: v})
 			}
 			return all
 		},

@@ -67,7 +67,7 @@ func fields(t *tenant.Token) field.Section {
 		{Name: "default-namespace", Doc: "namespace of the keys that a Redis client sends without a namespace prefix", Example: "users",
 			Value: field.Unless(&t.DefaultNamespace, field.Text(&t.DefaultNamespace))},
 		{Name: "expires", Doc: "time after which the token is rejected (default: never)", Example: "2030-01-01T00:00:00Z",
-			Value: field.Unless(&t.Expires, field.Parsed(&t.Expires, timeKind, parseTime, func(t time.Time) string { return t.Format(time.RFC3339) }))},
+			Value: field.Unless(&t.Expires, field.Parsed(&t.Expires, timeKind, parseTime, func(t time.Time) string { return t.Format(time.RFC3339Nano) }))},
 	}
 }
 

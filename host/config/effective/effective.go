@@ -22,7 +22,7 @@ type Value struct {
 	Items  []string
 	Fields []Value
 	// From says where the value came from: a file's line, "default", or "computed" from
-	// other fields; empty for fields.
+	// other fields; empty for a mapping that has fields.
 	From string
 
 	is field.Value
@@ -47,7 +47,7 @@ func Namespace(ns config.Namespace) Value {
 func of(name string, is, plain field.Value, written *document.Node) (Value, bool) {
 	v := Value{Name: name, is: is}
 	if is.Absent {
-		return v, false
+		return v.empty(plain, written)
 	}
 	if is.Text != nil {
 		if text, ok := is.Text(); ok {
@@ -62,7 +62,6 @@ func of(name string, is, plain field.Value, written *document.Node) (Value, bool
 	case field.List:
 		v.Items = is.Items()
 		v.From = source("", is, plain, written)
-		return v, len(v.Items) > 0
 	case field.Mapping:
 		v.Fields = fields(is.Fields, plain.Fields, written)
 	case field.Named:
@@ -70,7 +69,35 @@ func of(name string, is, plain field.Value, written *document.Node) (Value, bool
 	case field.Records:
 		v.Fields = records(is, written)
 	}
-	return v, len(v.Fields) > 0
+	if len(v.Items)+len(v.Fields) == 0 {
+		return v.empty(plain, written)
+	}
+	return v, true
+}
+
+// empty completes a field that holds nothing. It is there if its default is not empty. It is also there if the
+// file says that it is empty or off, because that can answer a warning.
+func (v Value) empty(plain field.Value, written *document.Node) (_ Value, isThere bool) {
+	isOwn := written != nil && !strings.HasPrefix(written.Path, "defaults.") // a default may not apply here
+	switch v.is.Shape {
+	case field.Single:
+		v.Text = "off"
+		isThere = isOwn && v.is.Absent && written.Text == v.Text
+	case field.List, field.Records:
+		v.Items = []string{}
+		isThere = isOwn && isEmpty(written) || plain.Items != nil && len(plain.Items()) > 0
+	default:
+		v.Fields = []Value{}
+		isThere = isOwn && isEmpty(written) && v.is.Shape == field.Mapping
+	}
+	v.From = source("", v.is, plain, written)
+	return v, isThere
+}
+
+// isEmpty reports whether n has no single value, at any depth.
+func isEmpty(n *document.Node) bool {
+	return n.Kind != document.Scalar && len(n.Items) == 0 &&
+		!slices.ContainsFunc(n.Entries, func(e document.Entry) bool { return !isEmpty(e.Value) })
 }
 
 func fields(is, plain field.Section, written *document.Node) []Value {

@@ -22,9 +22,10 @@ func (v Value) YAML() string {
 	return b.String()
 }
 
-func (v Value) write(b *strings.Builder, indent string) {
-	line := indent + field.Quote(v.Name) + ":"
-	if v.Fields != nil {
+func (v Value) write(b *strings.Builder, prefix string) {
+	line := prefix + field.Quote(v.Name) + ":"
+	indent := strings.Repeat(" ", len(prefix)) // without a record's dash
+	if len(v.Fields) > 0 {
 		b.WriteString(line + "\n")
 		for _, f := range v.Fields {
 			if v.is.Shape == field.Records {
@@ -45,7 +46,7 @@ func (v Value) write(b *strings.Builder, indent string) {
 	}
 }
 
-// writeRecord writes a list item whose fields are single values.
+// writeRecord writes a mapping as a list item.
 func (v Value) writeRecord(b *strings.Builder, indent string) {
 	dash := "- "
 	for _, f := range v.Fields {
@@ -66,6 +67,8 @@ func (v Value) scalar() (string, []string) {
 			texts[i] = v.is.Write(item)
 		}
 		return "[" + strings.Join(texts, ", ") + "]", nil
+	case v.Fields != nil:
+		return "{}", nil
 	case v.Text == secret:
 		return secret, nil
 	case v.is.Kind.Name == field.Script.Name && strings.Contains(v.Text, "\n") && lines.MatchString(v.Text):

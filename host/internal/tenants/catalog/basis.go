@@ -33,9 +33,8 @@ func (c *Catalog) basisFor(cfg *config.Config) *basis {
 }
 
 func basisOf(cfg *config.Config) *basis {
-	small := *cfg
-	small.Namespaces = nil // describing them is expensive
-	sections := effective.Of(&small)
+	// Without its files, a configuration is described alike whether they spell out an empty field or omit it.
+	sections := effective.Of(&config.Config{Databases: cfg.Databases, Limits: cfg.Limits, Tenants: cfg.Tenants})
 	common := []effective.Value{fieldOf(sections, "databases"), fieldOf(sections, "limits")}
 	if cfg.Region.Home != "" && len(cfg.Region.Peers) > 0 && slices.ContainsFunc(cfg.Databases, func(d config.Database) bool { return d.Replication.Slot == "" }) {
 		common = append(common, effective.Value{Name: "another region may replicate a database"})
