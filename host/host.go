@@ -149,6 +149,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
 	resources, _ := h.loaders.Resources().(owner.Resources)
 	h.loaders.LendMemory(h.local.ReserveForLoader)
+	h.loaders.SetTrialReserver(h.local.ReserveForTrial)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)

@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
+	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"
@@ -40,7 +41,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 	job := compiler.Job{Name: l.Name, Code: l.Source, Wasm: l.Engine == config.Wasm, ABI: l.ABI, Entry: l.Entry}
 	if job.Wasm {
 		var release func()
-		job.CacheDir, release = o.uploadCache.acquire(ns.Name, l.SHA256)
+		job.CacheDir, release = o.uploadCache.acquire(ns.Name, l.SHA256, dryrun.Is(ctx))
 		defer release()
 	}
 	freeSlot, err := compilers.Await(ctx, ownerOf(ns))
@@ -48,7 +49,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		return nil, err
 	}
 	defer freeSlot()
-	defer o.reserveMemory(l.Engine).release() // for the compiler
+	defer o.reserveMemory(ctx, l, how).release() // for the compiler
 	cpu := cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu})
 	cpu.Close()
@@ -57,7 +58,9 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		freeSlot()
 	}
 	if err != nil {
-		_ = os.RemoveAll(job.CacheDir) // at worst it is evicted later
+		if !dryrun.Is(ctx) { // its directory is temporary, or that of a deployment
+			_ = os.RemoveAll(job.CacheDir) // at worst it is evicted later
+		}
 		return nil, err
 	}
 	how.modules = wasm.NewLibrary(job.CacheDir)

@@ -27,6 +27,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/machinecode"
 	"github.com/cocache/cocache/internal/moduledir"
 	"github.com/cocache/cocache/internal/sched"
@@ -74,7 +75,8 @@ type Opener struct {
 	logs       *tenantlog.Store // may be nil
 	buffers    *buffers.Budget  // may be nil
 
-	reclaim func() (release func()) // see LendMemory; may be nil
+	reclaim      func() (release func())            // see LendMemory; may be nil
+	reserveTrial func(bytes int64) (release func()) // see SetTrialReserver; may be nil
 
 	turns
 	uploadCache uploadCache
@@ -195,6 +197,9 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 		return o.placeholder(ns, errNoCode), nil
 	}
 	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns)}
+	if dryrun.Is(ctx) {
+		tenantlog.Detach(s.log)
+	}
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
@@ -219,7 +224,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	}
 	s.cpu = cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	spec.CPU = s.cpu
-	s.memory = o.reserveMemory(ns.Code().Engine)
+	s.memory = o.reserveMemory(ctx, ns.Code(), how)
 	var err error
 	s.loader, err = loaders.Open(ctx, spec)
 	if err != nil {

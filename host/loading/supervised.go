@@ -2,12 +2,14 @@ package loading
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"
 )
@@ -40,12 +42,30 @@ func (o *Opener) SetMemoryBudget(limit int64) {
 // called before one starts, and release when it has closed. LendMemory must precede the first use of o.
 func (o *Opener) LendMemory(reclaim func() (release func())) { o.reclaim = reclaim }
 
+// SetTrialReserver replaces the reclaim of LendMemory for checks and dry runs, which need only so many bytes.
+// It must precede the first use of o.
+func (o *Opener) SetTrialReserver(reserve func(bytes int64) (release func())) {
+	o.reserveTrial = reserve
+}
+
 // reservation keeps the loaders' memory from being lent. A nil reservation keeps nothing.
 type reservation struct{ end func() }
 
-func (o *Opener) reserveMemory(engine config.Engine) *reservation {
-	if o.reclaim == nil || engine != config.JS && engine != config.Wasm && engine != config.Process {
+const (
+	// compileFactor is the memory for compiling code, as a multiple of its size.
+	compileFactor = 40
+	// trialAllowance is what a trial may take from the memory that cached values always leave. It covers a small
+	// loader with the default max-memory.
+	trialAllowance = 96 << 20
+)
+
+func (o *Opener) reserveMemory(ctx context.Context, l *config.Loader, how opening) *reservation {
+	switch {
+	case o.reclaim == nil || l.Engine != config.JS && l.Engine != config.Wasm && l.Engine != config.Process:
 		return nil
+	case o.reserveTrial != nil && (how.check || dryrun.Is(ctx)):
+		need := l.Limits.MaxMemory + compileFactor*int64(len(l.Source))
+		return &reservation{end: o.reserveTrial(max(need-trialAllowance, 0))}
 	}
 	return &reservation{end: o.reclaim()}
 }

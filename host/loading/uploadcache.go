@@ -34,10 +34,14 @@ func newUploadCache(modulesDir string) uploadCache {
 func (o *Opener) UploadCacheDir() string { return o.uploadCache.dir }
 
 // acquire returns the directory for a module's machine code, or "" if none can be created.
-// The caller must call release when it has opened the module, or failed to.
-func (c uploadCache) acquire(namespace, sum string) (dir string, release func()) {
+// The caller must call release when it has opened the module, or failed to. A dry run adds no entry,
+// which would displace that of a deployment.
+func (c uploadCache) acquire(namespace, sum string, dryRun bool) (dir string, release func()) {
 	dir = filepath.Join(c.dir, namespace, sum)
-	if c.dir == "" || os.MkdirAll(dir, 0o700) != nil {
+	if _, err := os.Stat(dir); dryRun && c.dir != "" && err == nil {
+		return dir, func() {}
+	}
+	if c.dir == "" || dryRun || os.MkdirAll(dir, 0o700) != nil {
 		dir, _ = os.MkdirTemp("", "cocache-module-")
 		return dir, func() { _ = os.RemoveAll(dir) }
 	}

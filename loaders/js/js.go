@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/toplevel"
@@ -168,7 +169,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if s.Library != nil && s.Isolation != Shared {
 		l.pool.reset()
 	}
-	if s.Isolation != Trusted {
+	if s.Isolation != Trusted && !dryrun.Is(ctx) {
 		s.Supervisor.keepSpares()
 	}
 	if exports.LoadAll {

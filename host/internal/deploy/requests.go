@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
+	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
@@ -148,7 +149,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	if err != nil {
 		return Deployment{}, err
 	}
-	switch err := f.runtime.Check(ctx, release, req.Try); {
+	switch err := f.runtime.Check(dryrun.With(ctx, req.DryRun), release, req.Try); {
 	case ctx.Err() != nil:
 		return Deployment{}, context.Cause(ctx)
 	case errors.Is(err, loader.ErrHostResources):

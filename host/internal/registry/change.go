@@ -98,10 +98,7 @@ func (r *Registry) DryRun(ctx context.Context, cfg *config.Config) error {
 	}
 	defer r.unlock()
 	c := r.plan(ctx, cfg)
-	if err := c.openLoaders(ctx); err != nil {
-		return err
-	}
-	return c.abort()
+	return errors.Join(c.openLoaders(ctx), c.abort())
 }
 
 // Close removes every namespace. It waits for a running change, for requests and loads, and for the

@@ -30,7 +30,7 @@ func WithKey(ctx context.Context, key string) context.Context {
 
 // Writer adds the entries of one version of a namespace's loader. A nil Writer discards them.
 type Writer struct {
-	store     *Store
+	store     *Store // nil after Detach
 	namespace string
 	loader    Loader
 	secrets   *redact.Redactor
@@ -48,6 +48,14 @@ func (s *Store) Writer(namespace string, code Loader, secrets []string) *Writer 
 	}
 	code.SHA256 = code.SHA256[:min(len(code.SHA256), 12)]
 	return &Writer{store: s, namespace: namespace, loader: code, secrets: redact.New(secrets...)}
+}
+
+// Detach keeps the entries of w out of the log, so that only Record gets them. It must precede the first use of
+// w, which may be nil.
+func Detach(w *Writer) {
+	if w != nil {
+		w.store = nil
+	}
 }
 
 // Failure records a failed load, with the code and message that its reader gets. Errors of the host
@@ -71,7 +79,9 @@ func (w *Writer) add(ctx context.Context, e Entry) {
 	e.Message, e.Key = w.clean(e.Message), w.clean(e.Key)
 	e.RequestID, _ = ctx.Value(requestIDKey{}).(string)
 	e.Loader = w.loader
-	w.store.add(w.namespace, e)
+	if w.store != nil {
+		w.store.add(w.namespace, e)
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.recording {

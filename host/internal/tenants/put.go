@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/sched"
 )
 
@@ -82,7 +83,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 	}
 	if !bytes.Equal(next.Definition, before.Definition) || next.Plan != before.Plan {
 		proposed := &catalog.Tenant{ID: cmp.Or(before.ID, id), Namespaces: next.own.Namespaces}
-		if refused = m.tryLoaders(ctx, req.Name, "the definition", proposed); refused != nil {
+		if refused = m.tryLoaders(dryrun.With(ctx, req.DryRun), req.Name, "the definition", proposed); refused != nil {
 			return Applied{}, refused
 		}
 	}
