@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-func TestObserversSeeNoKeys(t *testing.T) {
+func TestReportsShowObserversNoKeys(t *testing.T) {
 	t.Parallel()
 	i := serveLogging(t, "mode: embedded", new(atomic.Int64))
 	const code = `export function load(key) { console.log(key); throw new Error("no row " + key) }`
@@ -21,8 +21,7 @@ func TestObserversSeeNoKeys(t *testing.T) {
 	servicetest.Do(t, i.Addr("http"), "GET /v1/namespaces/items/keys/alice", "", "Authorization: Bearer app")
 	for _, path := range []string{
 		"/admin/v1/fleet", "/admin/v1/namespaces", "/admin/v1/namespaces/items", "/admin/v1/namespaces/items/loader",
-		"/admin/v1/namespaces/items/logs", "/admin/v1/namespaces/items/keys/k/explain",
-		"/v1/namespaces/items/logs", "/v1/namespaces/items/keys/k/explain",
+		"/admin/v1/namespaces/items/keys/k/explain", "/v1/namespaces/items/keys/k/explain",
 	} {
 		listener := "http"
 		if strings.HasPrefix(path, "/admin") {

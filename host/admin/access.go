@@ -6,7 +6,6 @@ import (
 
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -83,7 +82,7 @@ func (c *call) visibleFailure(name string, f *figures.Failure) *figures.Failure 
 	if f == nil || c.client.SeesKeys(name) {
 		return f
 	}
-	return &figures.Failure{At: f.At, Message: tenantlog.Hidden}
+	return &figures.Failure{At: f.At, Message: "hidden, because the token may not read the namespace"}
 }
 
 // scanLimiter is implemented by a Service that limits the scans of tenants.

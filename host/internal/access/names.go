@@ -59,11 +59,6 @@ func (r *Request[N]) SeesKeys(name string) bool {
 	return r.token.May(tenant.Read) && r.token.Sees(name) || r.token.May(tenant.Admin) && r.Sees(name)
 }
 
-// SeesLog is SeesKeys for the text of a namespace's log, which the loader's authors need too.
-func (r *Request[N]) SeesLog(name string) bool {
-	return r.SeesKeys(name) || r.token.May(tenant.Deploy) && r.token.Sees(name)
-}
-
 // KeyViewer returns a Viewer that sees only the namespaces whose keys the token may see.
 func (r *Request[N]) KeyViewer() Viewer { return keyViewer{r, r.SeesKeys} }
 

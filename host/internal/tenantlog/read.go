@@ -24,19 +24,6 @@ type Page struct {
 	Truncated bool `json:"truncated"`
 }
 
-// Hidden replaces a text that can quote keys, for a token that may not see them.
-const Hidden = "hidden, because the token may not read the namespace"
-
-// HideText removes the keys from the entries of p, and everything that the loader has written.
-func HideText(p Page) {
-	for i := range p.Entries {
-		if e := &p.Entries[i]; e.Kind != "dropped" {
-			e.Message = Hidden
-			e.Key, e.Stack = "", ""
-		}
-	}
-}
-
 // Serve answers a request with the optional query parameters cursor and limit. The HTTP and admin
 // listeners share it. A nil Store has no entries.
 func (s *Store) Serve(ctx context.Context, namespace string, query url.Values) (Page, *problem.Problem) {
