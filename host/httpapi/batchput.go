@@ -46,7 +46,7 @@ func (c *call) batchPut() *problem.Problem {
 			answers[i] = c.failed(it.key, refused)
 			continue
 		}
-		if ctx, put.Key, err = c.space.WrittenKey(ctx, put.Key); err != nil { //nolint:fatcontext // it grows only for URLs in other spellings
+		if ctx, put.Key, err = c.space.WrittenKey(ctx, put.Key); err != nil {
 			answers[i] = c.written(it.key, err)
 			continue
 		}

@@ -238,7 +238,7 @@ func (k *call) putAllInCache(p part) []outcome {
 	for i, key := range p.keys {
 		var written string
 		var err error
-		if ctx, written, err = p.space.WrittenKey(ctx, key); err != nil { //nolint:fatcontext // it grows only for URLs in other spellings
+		if ctx, written, err = p.space.WrittenKey(ctx, key); err != nil {
 			var failed outcome
 			failed.Err = k.fault(p.space, err)
 			return slices.Repeat([]outcome{failed}, len(puts))

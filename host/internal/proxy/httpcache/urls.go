@@ -35,7 +35,7 @@ func (p *Proxy) Put(ctx context.Context, key string, value []byte, o cache.PutOp
 func (p *Proxy) PutAll(ctx context.Context, puts []cache.Put) []error {
 	puts = slices.Clone(puts)
 	for i, put := range puts {
-		ctx, puts[i] = p.normalPut(ctx, put) //nolint:fatcontext // it grows only for URLs in other spellings
+		ctx, puts[i] = p.normalPut(ctx, put)
 	}
 	return p.cache.PutAll(ctx, puts)
 }
