@@ -342,7 +342,7 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 	var done struct {
 		Imported, Skipped           int
 		Created, Revived, Conflicts []string
-		Reasons                     map[string]string
+		Reasons, Notes              map[string]string
 	}
 	text, err := api.call(ctx, request{method: http.MethodPost, path: "tenants:import", query: query, body: backup}, &done)
 	if err != nil {
@@ -351,7 +351,8 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 	var lines []string
 	for _, name := range done.Created {
 		lines = append(lines, name+word(i.DryRun, ": would be imported", ": imported")+
-			word(slices.Contains(done.Revived, name), "; it was deleted after the backup, and returns with the tokens that it had then", ""))
+			word(slices.Contains(done.Revived, name), "; it was deleted after the backup, and returns with its unrevoked tokens", "")+
+			word(done.Notes[name] != "", "; "+done.Notes[name], ""))
 	}
 	for _, name := range done.Conflicts {
 		lines = append(lines, name+": not imported: "+cmp.Or(done.Reasons[name], "another tenant has one of its hosts")) // release 0.3.0 gives no reason

@@ -52,7 +52,7 @@ func tenantRoutes() map[place]methods {
 		does: "Create the tenants of a backup whose names are free, or only those in the comma-separated list " +
 			"`tenants`. `dry-run` only checks. The response counts the `imported` and `skipped` tenants. `created` " +
 			"lists the new ones, `revived` those that were deleted since the backup, and `conflicts` those with a " +
-			"name that is taken. `reasons` explains each conflict."})
+			"name that is taken. `reasons` explains each conflict, and `notes` names the tokens that stay revoked."})
 	add(allTenants+":discard-unreadable", http.MethodPost, http.StatusOK, operation{name: "admin-discard-unreadable-tenants", params: []string{"force"},
 		run: (*call).discardUnreadableTenants, gives: tenants.Discarded{},
 		does: "Remove the tenant records that this instance cannot read, and count them in `discarded`. If it can read " +

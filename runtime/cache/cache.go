@@ -114,8 +114,12 @@ type Options struct {
 	// Nil: a group of its own.
 	Group *Group
 	// Generation is stored with each entry, and entries of a lower one count as misses. Raise
-	// it with Instead to discard what an earlier loader computed. It must never decrease.
+	// it with Instead to discard what an earlier loader computed. If it is lower than one that the
+	// namespace has had, the namespace is invalidated once. That needs an L1 that is an *l1.Namespace.
 	Generation uint64
+	// StoredGeneration returns the generation that the caller's own records have for the namespace, which
+	// may have risen while no cache was open. It is asked before the first use of L1. May be nil.
+	StoredGeneration func(context.Context) (uint64, error)
 	// LoaderIsCurrent is asked before each call of Loader. It reports false once another loader is meant
 	// to take its place. The result is then kept out of L1, and out of L2 too if it has been invalidated
 	// since the last answer true. leased is false if Redis has granted the call no token. May be nil.
@@ -283,6 +287,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 		o.Failed = func(error) {}
 	}
 	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults(), Generation: o.Generation, GraceOf: o.GraceOf}
+	rules.StoredGeneration = o.StoredGeneration
 	p := &rules.Policy
 	if o.LocalShare.Budget != nil { // it takes the place of the default bounds
 		p.Local.MaxEntries, p.Local.MaxBytes = o.Policy.Local.MaxEntries, o.Policy.Local.MaxBytes
@@ -337,6 +342,9 @@ func (c *Cache) succeed(instead Space) error {
 	if c.rules.Generation > old.rules.Generation || c.policy.Tags && !was.Tags || lowersLimit {
 		c.epoch = c.latestEpoch.Add(1) // before the reset, after which no predecessor may store
 		c.l2.Reset()
+	}
+	if c.rules.Generation > old.rules.Generation {
+		c.start(func() { _, _ = c.tiers.Prefixes.Get(c.life) }) // records the generation, even if no read follows
 	}
 	c.limiter.SetLimits(limitsOf(c.policy.Loads))
 	return nil

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
@@ -126,6 +127,16 @@ func (m *Manager) ReadCopy(ctx context.Context, settings config.Deploy, namespac
 		r, err = s.tombstone(ctx, signer)
 	}
 	return r.asCopy(), err
+}
+
+// Generation returns the generation in a namespace's record in Redis, or 0. It does not authenticate the
+// record, because deploy.key may have changed or gone, and a forged number can only cause an invalidation.
+func (m *Manager) Generation(ctx context.Context, namespace string) (uint64, error) {
+	text, err := get(ctx, m.redis, store{m.redis, namespace}.recordKey())
+	_, body, _ := strings.Cut(text, "\n")
+	var r struct{ Generation uint64 }
+	_ = json.Unmarshal([]byte(body), &r) // a missing or damaged record has none
+	return r.Generation, err
 }
 
 // Artifact returns the code of a deployment, or nil if this instance cannot get it.

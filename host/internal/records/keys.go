@@ -30,6 +30,7 @@ var (
 	Entry           = Kind{"{namespace}:{key}", Namespace}
 	Tag             = Kind{"{namespace}!tags:{tag}", Namespace}
 	Prefixes        = Kind{"{namespace}!prefixes", Namespace}
+	Generation      = Kind{"{namespace}!generation", Namespace}
 	TransientCaches = Kind{"!transient!prefixes", Service}
 	SharedCaches    = Kind{"!shared!prefixes", Service}
 	Sweeps          = Kind{"!sweeps", Service}
@@ -78,7 +79,7 @@ var (
 	RegionCursor   = Kind{"!region:cursor:{peer}", Service}
 
 	// Kinds lists all of the above.
-	Kinds = []Kind{Entry, Tag, Prefixes, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
+	Kinds = []Kind{Entry, Tag, Prefixes, Generation, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
 		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
 		Checkpoint, KnownNames, LastPurge, Instances, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )

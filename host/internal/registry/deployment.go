@@ -103,6 +103,19 @@ func (u *update) resolveRelease(ctx context.Context, cfg *config.Config) {
 	}
 }
 
+// storedGeneration implements cache.Options.StoredGeneration. It gives the generation that the namespace
+// would have with a deployable loader, whatever its definition says now.
+func (e *entry) storedGeneration() func(context.Context) (uint64, error) {
+	var ofTenant uint64
+	if owner := e.registry.owner; owner != nil {
+		ofTenant = uint64((*owner.generations.Load())[e.id.Local])
+	}
+	return func(ctx context.Context) (uint64, error) {
+		deployed, err := e.registry.opts.Deployments.Generation(ctx, e.name)
+		return ofTenant + deployed, err
+	}
+}
+
 // setFollower starts, reconfigures or stops the entry's follower. f is nil if it needs none.
 func (e *entry) setFollower(f *deploy.Follower, cfg *config.Config) {
 	switch running := e.follower.Load(); {

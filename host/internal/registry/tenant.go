@@ -46,6 +46,8 @@ type openTenant struct {
 	revision  atomic.Uint64 // counts changes of the definition and reloads
 	published atomic.Pointer[openEntries]
 
+	generations atomic.Pointer[map[string]int64] // see catalog.Tenant; set before a namespace is opened
+
 	// The rest belongs to the goroutine.
 	applied     uint64 // the revision that the fields below are from
 	defined     definitions
@@ -208,6 +210,7 @@ func (t *openTenant) readDefinition() {
 	}
 	t.defined, t.offline, t.id, t.err = definitionsOf(definition, t.name), definition.Offline, definition.ID, nil
 	t.grants = definition.Grants
+	t.generations.Store(&definition.Generations)
 	t.idleTimeout = cmp.Or(definition.IdleTimeout, defaultIdleTimeout)
 	var limited []string
 	for _, ns := range definition.Namespaces {

@@ -156,6 +156,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	o.LocalShare = memshare.Share{Budget: r.opts.LocalBudget, Tenant: v.config.TenantName()}
 	o.AdoptsValues = true // an engine's instance is free for the next call when it returns, so it cannot keep its result
 	r.opts.Region.Configure(&o, v.config)
+	o.StoredGeneration = e.storedGeneration()
 	if v.config.Loader != nil {
 		o.Generation = v.config.Loader.Generation
 		o.LoaderIsCurrent = v.loaderIsCurrent

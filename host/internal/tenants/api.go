@@ -185,7 +185,9 @@ type Imported struct {
 	// Created names the imported tenants, and Revived those among them that were deleted since the export.
 	Created []string `json:"created,omitempty"`
 	Revived []string `json:"revived,omitempty"`
-	DryRun  bool     `json:"dryRun,omitempty"`
+	// Notes says which tokens a created tenant has lost to later revocations, by name.
+	Notes  map[string]string `json:"notes,omitempty"`
+	DryRun bool              `json:"dryRun,omitempty"`
 }
 
 // Discarded is the result of discarding unreadable records.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/internal/ownership"
 	"github.com/cocache/cocache/host/internal/records"
@@ -52,8 +53,8 @@ type ImportOptions struct {
 }
 
 // Import creates the tenants of an export whose names are free. An existing tenant is left as it
-// is, so no token that it has revoked returns. An invalid export changes nothing, and an import
-// that fails later can be repeated.
+// is, and a deleted one returns without the tokens that it has revoked. An invalid export changes
+// nothing, and an import that fails later can be repeated.
 func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o ImportOptions) (result Imported, _ *problem.Problem) {
 	cfg, refused := m.config()
 	if refused != nil {
@@ -63,6 +64,7 @@ func (m *Manager) Import(ctx context.Context, c Caller, export io.Reader, o Impo
 		return result, refused
 	}
 	result.DryRun, result.Reasons = o.DryRun, map[string]string{}
+	result.Notes = map[string]string{}
 	lines, refused := m.readExport(export, recordLimit(cfg.Tenants))
 	if refused != nil {
 		return result, refused
@@ -112,7 +114,7 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, unw
 	var created []catalog.Record
 	var result Imported
 	refused := explain(m.catalog.Commit(ctx, func(t catalog.Turn) (_ []catalog.Record, err error) {
-		created, result = nil, Imported{Reasons: map[string]string{}}
+		created, result = nil, Imported{Reasons: map[string]string{}, Notes: map[string]string{}}
 		if !total.DryRun {
 			*unwritten = ownership.Table{}
 		}
@@ -130,6 +132,9 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, unw
 				// The record keeps its ID and revision, so that the tenant finds its data and a later copy
 				// still outranks it. Only a tenant that was deleted since the export gets a new ID.
 				result.Created = append(result.Created, r.Name)
+				if note := describeDropped(t.DropRevoked(&r)); note != "" {
+					result.Notes[r.Name] = note
+				}
 				if t.Entry(r.ID) != nil || m.opts.Mirror.Knows(r) {
 					result.Revived = append(result.Revived, r.Name)
 					if r, err = m.catalog.WithNewID(r); err != nil {
@@ -157,6 +162,20 @@ func (m *Manager) importBatch(ctx context.Context, c Caller, lines []string, unw
 		total.Created, total.Revived = append(total.Created, result.Created...), append(total.Revived, result.Revived...)
 		total.Conflicts = append(total.Conflicts, result.Conflicts...)
 		maps.Copy(total.Reasons, result.Reasons)
+		maps.Copy(total.Notes, result.Notes)
 	}
 	return refused
+}
+
+// describeDropped explains the tokens that an imported tenant does not get back.
+func describeDropped(revoked, doubtful []string) string {
+	var notes []string
+	if len(revoked) > 0 {
+		notes = append(notes, "these tokens stay revoked: "+strings.Join(revoked, ", "))
+	}
+	if len(doubtful) > 0 {
+		notes = append(notes, fmt.Sprintf("only the last %d revocations are listed, so these older tokens count as revoked too: %s",
+			catalog.MaxRevocations, strings.Join(doubtful, ", ")))
+	}
+	return strings.Join(notes, "; ")
 }

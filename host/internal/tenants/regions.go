@@ -147,6 +147,11 @@ func (m *Manager) replace(ctx context.Context, own, home catalog.Record, req Ado
 	if req.Tokens == "keep" {
 		keptFor = m.catalog.Config().Region.Name
 	}
+	if names := catalog.DoubtfulTokens(own, home, keptFor != ""); len(names) > 0 {
+		return refusal(http.StatusConflict, "conflict", "the tokens %s may have been revoked in one region, which lists "+
+			"only its last %d revocations; revoke them in the other one too, and adopt the tenant again",
+			strings.Join(names, ", "), catalog.MaxRevocations)
+	}
 	adopted, err := m.catalog.Adopt(own, home, keptFor)
 	if err != nil {
 		return explain(err)
@@ -161,7 +166,7 @@ func (m *Manager) replace(ctx context.Context, own, home catalog.Record, req Ado
 		if !slices.ContainsFunc(home.Tokens, func(other catalog.Token) bool { return slices.Equal(other.SHA256, t.SHA256) }) {
 			if kept := slices.IndexFunc(adopted.Tokens, func(other catalog.Token) bool { return slices.Equal(other.SHA256, t.SHA256) }); kept >= 0 {
 				t = adopted.Tokens[kept]
-			} else if keptFor != "" { // the home region has revoked it
+			} else if keptFor != "" || adopted.Revoked.Has(t) { // the home region has revoked it
 				continue
 			}
 			result.Tokens = append(result.Tokens, t.Name)

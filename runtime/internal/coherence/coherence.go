@@ -72,6 +72,9 @@ type Namespace struct {
 	dormant     atomic.Bool                       // joined lazily and not read yet
 	unconfirmed unconfirmedWrites
 	lastWrites  writeTimes
+
+	checkedRules      atomic.Pointer[entryrules.Rules] // see checkGeneration
+	highestGeneration atomic.Uint64                    // of the replaced rules
 }
 
 // New returns a Namespace that has yet to Join.
@@ -97,6 +100,8 @@ func (n *Namespace) Reconfigure(rules *entryrules.Rules) {
 	if n.Self != nil {
 		n.Self.Generation.Store(rules.Generation)
 	}
+	n.highestGeneration.Store(max(n.highestGeneration.Load(), n.rules.Load().Generation))
+	defer n.Prefixes.Changed() // so that the next use of L1 checks the generation
 	if old := n.rules.Swap(rules); old.Policy.Local != rules.Policy.Local {
 		n.L2.Resize(boundsOf(rules.Policy.Local)) // after the swap, so that no entry made under the old rules stays
 	}

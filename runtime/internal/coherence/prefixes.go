@@ -28,7 +28,7 @@ func (n *Namespace) newPrefixes() *witness.Prefixes {
 	if !ok || n.TagL1 == nil || n.Policy().Type.Sole() {
 		return nil
 	}
-	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Learned: n.Stamps.Outdate}
+	return &witness.Prefixes{Namespace: n.TagL1.Name(), L1: in, Prepare: n.checkGeneration, Learned: n.Stamps.Outdate}
 }
 
 // watchGroups has the cache reset when a group that it belongs to is invalidated (I37).

@@ -3,6 +3,7 @@
 package entryrules
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,6 +25,8 @@ type Rules struct {
 	Generation uint64        // of the loader; stored with each entry
 	// GraceOf gives each value its own grace periods. It may be nil.
 	GraceOf func(value, contentType string) policy.GracePeriods
+
+	StoredGeneration func(context.Context) (uint64, error) // see cache.Options; may be nil
 }
 
 // Loaded validates a loader's result. The error is a *loader.Error.

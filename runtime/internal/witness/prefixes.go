@@ -23,12 +23,19 @@ type RecordReader interface {
 	PendingPrefixes(ctx context.Context, namespace string) (string, error)
 }
 
+// GenerationReader is the part of L1 that reads the recorded generation of any namespace.
+type GenerationReader interface {
+	RecordedGeneration(ctx context.Context, namespace string) (current, highest uint64, _ error)
+}
+
 // Prefixes is one process's copy of a namespace's pending prefix invalidations. A reader must get
 // the record after its stamp and before its read of L1, because the scan removes entries first and
 // their invalidation afterwards. A nil Prefixes has none. It is safe for concurrent use.
 type Prefixes struct {
 	Namespace string
 	L1        RecordReader
+	// Prepare precedes each read of the record, and may add to it. Unless it is done, the copy expires.
+	Prepare func(context.Context) (done bool, _ error)
 	// Learned is called when a read of the record finds a new invalidation, perhaps before its frame.
 	// It must outdate the reads that have used the previous record, and must not call back.
 	Learned func()
@@ -101,13 +108,17 @@ func (p *Prefixes) Fetch(ctx context.Context) (*invalidation.Record, error) {
 func (p *Prefixes) read(ctx context.Context) (*invalidation.Record, error) {
 	next := &knownRecord{read: p.sent.Add(1), changes: p.changes.Load()}
 	listening, began := p.listening.Load(), time.Now()
-	stored, err := p.L1.PendingPrefixes(ctx, p.Namespace)
+	var stored string
+	prepared, err := p.Prepare(ctx)
+	if err == nil {
+		stored, err = p.L1.PendingPrefixes(ctx, p.Namespace)
+	}
 	if err != nil {
 		p.Changed() // a caller that needed the latest record must not go on with the known one
 		return nil, err
 	}
 	next.record = invalidation.Decode(stored)
-	if !listening || len(next.record.Pending) > 0 {
+	if !listening || !prepared || len(next.record.Pending) > 0 {
 		next.expires = began.Add(recordMaxAge)
 	}
 	p.storing.Lock()
@@ -155,6 +166,28 @@ func (v *Verifier) CheckPrefixes(ctx context.Context, witnesses []entry.Witness,
 		if record.Obsoletes(w.Name, w.Mark.ID()) {
 			return l1.ErrWitnessChanged
 		}
+	}
+	return v.checkClosedInputs(ctx, witnesses)
+}
+
+// checkClosedInputs returns l1.ErrWitnessChanged if an input is of a namespace that is not open here, and
+// was read under a lower generation than the recorded one (I24).
+func (v *Verifier) checkClosedInputs(ctx context.Context, witnesses []entry.Witness) error {
+	redis, ok := v.L1.(GenerationReader)
+	var passed entry.Witness // a loader's inputs are mostly of one namespace and generation
+	for _, w := range witnesses {
+		same := w.Namespace == passed.Namespace && w.Generation >= passed.Generation
+		if !ok || w.Tag || same || v.Registry.find(w.Namespace) != nil {
+			continue
+		}
+		current, _, err := redis.RecordedGeneration(ctx, w.Namespace)
+		if err != nil {
+			return err
+		}
+		if w.Generation < current {
+			return l1.ErrWitnessChanged
+		}
+		passed = w
 	}
 	return nil
 }

@@ -170,6 +170,10 @@ limits:
     unit: bytes
     scope: secret
     beyond: 413 `request-too-large`
+  - name: Revoked tokens that are remembered
+    constant: host/internal/tenants/catalog.MaxRevocations
+    scope: tenant
+    beyond: The oldest are forgotten. An import of a backup from before them drops its older tokens, and `tenant adopt` refuses such tokens with 409 `conflict`.
   - name: Size of all tenants' records
     constant: host/internal/tenants/catalog.MaxStoredBytes
     unit: bytes

@@ -8,8 +8,8 @@ import (
 )
 
 // adopted returns the next revision of a region's own tenant as a copy of the home region's. It keeps
-// its ID, and so the data of every namespace that both have with the same kind. If it was a copy before,
-// what either region has revoked since stays revoked.
+// its ID, and so the data of every namespace that both have with the same kind. What either region has
+// revoked stays revoked. If it was a copy before, that also holds for secrets, and for unlisted tokens.
 func (k keyring) adopted(own, home Record) (Record, error) {
 	home, err := k.withID(home, own.ID)
 	if own.Link.Former == home.Link.ID {
@@ -24,6 +24,7 @@ func (k keyring) adopted(own, home Record) (Record, error) {
 	}
 	r.takeDefinition(home)
 	r.Tokens, r.Secrets, r.Link, r.Adopted = home.Tokens, home.Secrets, home.Link, own.Revision
+	r.revoke(home.Revoked)
 	r.Revision = r.nextRevision()
 	return r, err
 }
@@ -40,7 +41,7 @@ func (c *Catalog) Adopt(own, home Record, keptFor string) (Record, error) {
 		own.dropRemoved(home)
 	}
 	for _, t := range own.Tokens {
-		if slices.Contains(digestsOf(r), t.digest()) {
+		if slices.Contains(digestsOf(r), t.digest()) || r.Revoked.Has(t) {
 			continue
 		}
 		for slices.ContainsFunc(r.Tokens, func(other Token) bool { return other.Name == t.Name }) {
@@ -51,6 +52,25 @@ func (c *Catalog) Adopt(own, home Record, keptFor string) (Record, error) {
 	}
 	r.attribute(keptFor)
 	return r, err
+}
+
+// DoubtfulTokens names the tokens that an adoption would make valid in a region which may have revoked
+// them, but no longer lists that. kept says whether the follower's own tokens would stay valid.
+func DoubtfulTokens(own, home Record, kept bool) (names []string) {
+	add := func(from, to Record) {
+		for _, t := range from.Tokens {
+			if !slices.Contains(digestsOf(to), t.digest()) && !to.Revoked.Has(t) && to.Revoked.MayHaveForgotten(from, t) {
+				names = append(names, t.Name)
+			}
+		}
+	}
+	if kept {
+		add(own, home)
+	}
+	if own.Created == home.Created { // one is a copy of the other
+		add(home, own)
+	}
+	return names
 }
 
 // Offer marks the next revision of this region's own tenant as one of the home region, which then copies it.

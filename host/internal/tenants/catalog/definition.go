@@ -31,6 +31,8 @@ type Tenant struct {
 	Grants string
 	// Offline says why each of its other namespaces cannot be served. The text may be shown to its clients.
 	Offline map[string]error
+	// Generations is Record.Generations. It also covers the namespaces that no longer have a loader.
+	Generations map[string]int64
 }
 
 // definitions are those that were parsed under one configuration. A reload replaces them as a whole,
@@ -104,7 +106,7 @@ func (c *Catalog) parse(cfg *config.Config, r Record) *definition {
 		return d
 	}
 	d.tenant = &Tenant{ID: r.ID, Namespaces: own.Namespaces, IdleTimeout: cfg.Tenants.IdleTimeout, Offline: map[string]error{},
-		Grants: c.basisFor(cfg).grants(r.Plan)}
+		Grants: c.basisFor(cfg).grants(r.Plan), Generations: r.Generations}
 	for _, ns := range own.Namespaces {
 		if ns.Loader != nil {
 			ns.Loader.Generation = uint64(r.Generations[ns.Name])

@@ -49,7 +49,7 @@ func (k keyring) decode(stored string) (r Record, err error) {
 	if json.Unmarshal([]byte(body), &r) != nil || r.ID == "" {
 		return Record{}, records.ErrCorrupt
 	}
-	if r.Link.Format > linkFormat {
+	if r.Link.Format > linkFormat || r.Revoked.Format > revocationsFormat {
 		return Record{}, records.ErrNewerFormat
 	}
 	return r, nil
@@ -167,5 +167,6 @@ func (c *Catalog) SetSecret(r *Record, name, value string) {
 func (c *Catalog) WithNewID(r Record) (Record, error) {
 	r.Created, r.Purge, r.Unsent = time.Now().UnixMicro(), nil, Unsent{}
 	r.Link.ID, r.Link.Home, r.Link.Former = "", "", ""
+	r.Revoked.join(Revocations{Format: revocationsFormat, Tenant: digestOfName(r.Name)}) // see noteRevocations
 	return c.store.keys.Load().withID(r, NewID())
 }

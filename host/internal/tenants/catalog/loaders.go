@@ -47,6 +47,19 @@ func (l loaderText) mayUse(secret string) bool {
 	return builtIn.HTTP == nil && builtIn.SQL == nil || bytes.Contains(l.Loader, []byte(secret))
 }
 
+// keepGenerations takes the higher generations of another copy, and reports whether there was any.
+func (r *Record) keepGenerations(other Record) (changed bool) {
+	generations := map[string]int64{}
+	maps.Copy(generations, r.Generations)
+	for name, generation := range other.Generations {
+		if r.Namespaces[name] != "" && generation > generations[name] {
+			generations[name] = generation
+			r.Generations, changed = generations, true
+		}
+	}
+	return changed
+}
+
 // DiscardReplaced raises the generation of the caches whose loaders r replaces, so that all values of the
 // earlier loaders become misses (I24).
 func (r *Record) DiscardReplaced(earlier Record) {

@@ -15,6 +15,7 @@ import (
 //  4. The data of namespaces that only the losing definition has is purged again. A snapshot may have
 //     restored it, or an instance that missed the removal may have written it.
 //  5. A copy from before an adoption is void. One of another home region counts only for rules 1 and 2.
+//  6. The result has the revocations and the higher generations of both, even of a void copy.
 //
 // Without regions, a token or secret that only the earlier copy has is dropped, because it may have been removed.
 func merge(later, earlier Record) (_ Record, changed bool) {
@@ -25,6 +26,7 @@ func merge(later, earlier Record) (_ Record, changed bool) {
 	switch {
 	case earlier.Deleted && !later.Deleted:
 		r, loser, changed = earlier, later, true
+		r.revoke(later.Revoked)
 	case !later.Deleted && sameHome && earlier.Updated > later.Updated:
 		r.takeDefinition(earlier)
 		r.Purge = earlier.Purge
@@ -37,7 +39,10 @@ func merge(later, earlier Record) (_ Record, changed bool) {
 			changed = r.addUnseen(earlier) || changed
 		}
 		changed = r.Link.see(earlier.Link.Seen) || changed
+		changed = r.listRemoved(earlier) || changed // release 0.5.0 revokes without listing
 	}
+	changed = r.revoke(earlier.Revoked) || changed
+	changed = r.keepGenerations(earlier) || changed
 	if r.Name == "" && !loser.Deleted {
 		r.Name, changed = loser.Name, true
 	}

@@ -70,6 +70,9 @@ func (t Turn) Reconcile(x Exchange) (writes []Record, differing map[string]strin
 		var err error
 		switch {
 		case at < 0:
+			if x.Self == x.Home { // a follower has sent it, and may have imported it from a tenant that is deleted here
+				t.DropRevoked(&theirs)
+			}
 			theirs, err = t.newCopy(keys, theirs)
 			writes = append(writes, theirs)
 		case !x.Authoritative:
@@ -97,6 +100,7 @@ func (x Exchange) update(keys keyring, r Record, remote map[string]Record) (next
 		}
 		return next, nil
 	case theirs.Deleted:
+		r.revoke(theirs.Revoked)
 		return r.Deletion(), nil
 	}
 	if theirs, err = keys.withID(theirs, r.ID); err != nil {
@@ -115,6 +119,7 @@ func (x Exchange) update(keys keyring, r Record, remote map[string]Record) (next
 	case x.Authoritative:
 		next.giveWay(theirs)
 	}
+	next.revoke(theirs.Revoked)
 	next.Revision = next.nextRevision()
 	return next, nil
 }
@@ -192,7 +197,7 @@ func (t Turn) newCopy(keys keyring, theirs Record) (Record, error) {
 		sum := sha256.Sum256([]byte(id))
 		id = hex.EncodeToString(sum[:6])
 	}
-	r := Record{ID: id, Deleted: theirs.Deleted, Link: theirs.Link}
+	r := Record{ID: id, Deleted: theirs.Deleted, Link: theirs.Link, Revoked: theirs.Revoked}
 	r.Revision = r.nextRevision()
 	if r.Deleted {
 		return r, nil

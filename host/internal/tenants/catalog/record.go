@@ -48,6 +48,7 @@ type Record struct {
 
 	Tokens  []Token           `json:"tokens,omitempty"`
 	Secrets map[string]Secret `json:"secrets,omitempty"`
+	Revoked Revocations       `json:"revoked,omitzero"`
 
 	// Changes counts the tenant's own changes in the minute that began at ChangesSince.
 	Changes      int   `json:"changes,omitempty"`
@@ -144,5 +145,5 @@ func (r Record) NeedsPurge() bool { return len(r.Purge) > 0 || r.Deleted && r.Na
 // Deletion returns the record that deletes the tenant.
 func (r Record) Deletion() Record {
 	return Record{ID: r.ID, Revision: r.Next().Revision, Name: r.Name, Deleted: true, Purge: slices.Concat(r.Purge, r.NamespaceNames()),
-		Link: Link{Format: r.Link.Format, ID: r.Link.ID, Home: r.Link.Home}}
+		Revoked: r.Revoked, Link: Link{Format: r.Link.Format, ID: r.Link.ID, Home: r.Link.Home}}
 }

@@ -47,8 +47,9 @@ type store struct {
 	settings    config.Deploy
 	redis, disk *replica // either may be nil
 	entries     map[string]*Entry
-	purges      map[string]*Entry // those whose records need a purge
-	owners      *owners           // nil until a change or a report needs it
+	purges      map[string]*Entry          // those whose records need a purge
+	revocations map[string]nameRevocations // by Revocations.Tenant
+	owners      *owners                    // nil until a change or a report needs it
 	storedBytes int64
 	keyProven   bool // the authoritative replica has had a record that this instance can read
 
@@ -64,6 +65,7 @@ type store struct {
 func newStore(client records.Redis, log *slog.Logger, installed func(*Entry, Change), advanced func()) *store {
 	s := &store{client: client, log: log, installed: installed, advanced: advanced, turn: make(chan struct{}, 1),
 		entries: map[string]*Entry{}, purges: map[string]*Entry{}, freshness: records.NewFreshness()}
+	s.revocations = map[string]nameRevocations{}
 	s.position.Store(new(records.Position))
 	return s
 }
@@ -125,7 +127,7 @@ func (s *store) accept(stored string, r Record) *Entry {
 		r, rewrite = merge(r, other)
 	}
 	keys := s.keys.Load()
-	if !rewrite && keys.isOutdated(stored) {
+	if revoked := s.applyRevocations(&r); !rewrite && (revoked || keys.isOutdated(stored)) {
 		r.Revision, rewrite = r.Revision+1, true
 	}
 	if rewrite {
@@ -166,6 +168,7 @@ func (s *store) install(stored string, r Record) *Entry {
 	s.replace(old, r, e)
 	s.owners.replace(old, r)
 	s.installed(known, Change{Old: old, New: r})
+	s.noteRevocations(r)
 	return e
 }
 
@@ -246,13 +249,18 @@ func (s *store) commit(ctx context.Context, removal bool, propose func(Turn) ([]
 func (s *store) write(ctx context.Context, proposed []Record, removal bool) error {
 	var w records.Write
 	growth, allShrink := 0, true
-	for _, r := range proposed {
-		stored, err := s.keys.Load().encode(r)
+	for i := range proposed {
+		r := &proposed[i]
+		s.applyRevocations(r)
+		known := s.entries[r.ID]
+		if known != nil {
+			r.listRemoved(known.Record())
+		}
+		stored, err := s.keys.Load().encode(*r)
 		if err != nil {
 			return err
 		}
 		w.Texts, growth = append(w.Texts, stored), growth+len(stored)
-		known := s.entries[r.ID]
 		if known != nil {
 			growth -= len(known.Stored)
 			w.Erase = s.redis.withCopy(w.Erase, known)
