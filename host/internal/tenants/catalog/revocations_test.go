@@ -97,6 +97,9 @@ func TestUnlistedRevocationHoldsBetweenRelatedCopies(t *testing.T) {
 		link := Link{ID: "link", Home: "eu", Seen: map[string]int64{"eu": revision}}
 		return Record{ID: "a", Name: "shop", Revision: revision, Tokens: tokens, Link: link}
 	}
+	alone := func(revision int64, tokens ...Token) Record { // without regions
+		return Record{ID: "a", Name: "shop", Revision: revision, Tokens: tokens}
+	}
 	merged := func(copies ...Record) (r Record, _ error) {
 		s := storeWithKey()
 		for _, next := range copies {
@@ -111,7 +114,7 @@ func TestUnlistedRevocationHoldsBetweenRelatedCopies(t *testing.T) {
 	for name, combine := range map[string]func() (Record, error){
 		"a later copy has it":    func() (Record, error) { return merged(at(30), at(40, leaked)) },
 		"an earlier copy has it": func() (Record, error) { return merged(at(30), at(20, leaked)) },
-		"two snapshots":          func() (Record, error) { return merged(at(30), at(10), at(20, leaked)) },
+		"two snapshots":          func() (Record, error) { return merged(alone(30), alone(10), alone(20, leaked)) },
 		"the adopted tenant":     func() (Record, error) { return adopted(at(20, leaked), at(30)) },
 		"the adopting region":    func() (Record, error) { return adopted(at(30), at(20, leaked)) },
 		"a follower": func() (Record, error) {
