@@ -28,6 +28,10 @@ func TestOurScriptsShareTheState(t *testing.T) {
 		}
 	}
 	tree := os.DirFS("../..")
+	included, err := fs.ReadFile(tree, "lua/include/store-value.lua")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, root := range []string{"host", "internal", "lua", "runtime"} {
 		err := fs.WalkDir(tree, root, func(name string, _ fs.DirEntry, err error) error {
 			isGo := strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
@@ -37,8 +41,9 @@ func TestOurScriptsShareTheState(t *testing.T) {
 			source, err := fs.ReadFile(tree, name)
 			switch {
 			case !isGo:
-				check(name, string(source))
-				check(name, lua.Batch(string(source)))
+				script := strings.Replace(string(source), "-- include store-value.lua\n", string(included), 1)
+				check(name, script)
+				check(name, lua.Batch(script))
 			case strings.Contains(string(source), "redis.") && !strings.HasPrefix(name, "internal/redislua/"):
 				for _, text := range stringsIn(t, source) {
 					check(name, text)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/internal/invalidator"
+	sender "github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -79,7 +79,7 @@ func TestNoCacheOperationDamagesAStore(t *testing.T) {
 	sent := func(kind invalidation.Kind) operation { // as by the retry queue, or for another region
 		return operation{run: func(w *world, key string) error {
 			_, st := w.options()
-			to := invalidator.Namespace{Keys: st.VersionedL1, Floors: st.VersionedL1, Remains: l1.Remains{TombstoneTTL: time.Minute}}
+			to := sender.Namespace{Keys: st.VersionedL1, Floors: st.VersionedL1, Remains: l1.Remains{TombstoneTTL: time.Minute}}
 			return to.Send(ctx, invalidation.Batch{{Kind: kind, Name: key, Version: 9}})[0]
 		}}
 	}

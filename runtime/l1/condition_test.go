@@ -130,9 +130,10 @@ var conditions = []behaviour{
 		if w.fill(w.a, "k", token, value("old")) {
 			w.Error("a lease outlived the put")
 		}
-		refresh := w.read(w.a, "k", Ask{LeaseTTL: time.Minute, RefreshWindow: 2 * time.Hour})
-		w.swapped(w.a.PutIfMatch(ctx, "k", value("new"), Match{Exists: true}, entry.Token{}))
-		if !refresh.Granted() || w.fill(w.a, "k", refresh.Token, value("old")) {
+		w.fill(w.a, "copy", w.lease(w.a, "copy"), value("v")) // a store's value gets no refresh token
+		refresh := w.read(w.a, "copy", Ask{LeaseTTL: time.Minute, RefreshWindow: 2 * time.Hour})
+		w.swapped(w.a.PutIfMatch(ctx, "copy", value("new"), Match{Exists: true}, entry.Token{}))
+		if !refresh.Granted() || w.fill(w.a, "copy", refresh.Token, value("old")) {
 			w.Error("a refresh outlived the put")
 		}
 	}},

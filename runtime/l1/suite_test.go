@@ -671,7 +671,7 @@ func foreign() map[string]string {
 		"endless lease":   set(3, "L")[:28] + "000000000000000            inf" + whole[58:],
 		"blank in a time": set(3, "L")[:28] + "              0 99999999999999" + whole[58:],
 		"version of text": set(123, "not a number at all!"),
-		"a digest":        set(169, "\x20"),
+		"a digest":        set(3, "M")[:169] + "\x20" + whole[170:], // in a value, it would be a store's
 		"4 KiB of 0xff":   strings.Repeat("\xff", 4096),
 	}
 }

@@ -161,7 +161,8 @@ func TestUnreadableIsNotAbsent(t *testing.T) {
 		for name, spoil := range map[string]func() error{
 			"a cache's value": func() error {
 				body := entry.Body{Codec: codec.ID(policy.String), Payload: "v"}
-				return n.Put(ctx, "k", l1.Fill{State: entry.Value, TTL: time.Hour, Body: body})
+				_, err := n.Delete(ctx, "k") // a cache cannot overwrite the store's value
+				return errors.Join(err, n.Put(ctx, "k", l1.Fill{State: entry.Value, TTL: time.Hour, Body: body}))
 			},
 			"a set": func() error {
 				sets, _ := w.sets()

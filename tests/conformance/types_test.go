@@ -48,7 +48,11 @@ var types = []claim{
 
 	{"E2 E5 E6", "a copy that a reader of the writer's own instance makes while a write is on its way goes when it is done", func(w *world) {
 		for _, x := range w.writes() {
-			key, _, writing := x.between(x.verb, func(_ context.Context, key string) error { return x.do(key) }, x.start,
+			start := func(key string) {
+				w.do("DEL", at(key)) // a store may have used the key, and a cache would leave its value
+				x.start(key)
+			}
+			key, _, writing := x.between(x.verb, func(_ context.Context, key string) error { return x.do(key) }, start,
 				func(_ string, r *reading) bool { return r.isDone() && text(r.found) == x.first })
 			if _, err := writing.wait(); err != nil {
 				w.Fatalf("%s: %v", x.key, err)

@@ -3,6 +3,7 @@ package linear
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -98,6 +99,9 @@ func (in *entryCommand) do(ctx context.Context, c *client, key string) (answer, 
 		return answer{}, c.node.Put(ctx, key, in.fill())
 	case putNewer:
 		current, err := c.node.PutIfNewer(ctx, key, in.fill(), !in.only, in.only)
+		if err != nil && strings.Contains(err.Error(), "STOREVALUE") {
+			return answer{tag: "refused"}, nil
+		}
 		return older(current), err
 	case invalidate:
 		return answer{}, c.node.Invalidate(ctx, []string{key}, in.remains())[0]

@@ -15,6 +15,8 @@ type entryState struct {
 	bodyEnds  span
 	floor     uint64 // the least version that may be stored; 0: any
 	floorEnds span
+	only      bool // the value is a store's
+	keptUntil span // by the last refresh token
 }
 
 type content struct {
@@ -99,9 +101,10 @@ func (in *entryCommand) read(m moment) (answer, entryState) {
 	switch {
 	case m.letter == foreign:
 		return says("unreadable", m.content, false), m.entryState
-	case stored && m.lives && in.verb == refresh && !m.held:
+	case stored && m.lives && in.verb == refresh && !m.held && !m.only: // I43
 		after := m.entryState
 		after.token, after.tokenEnds = in.token, in.ran.plus(in.life)
+		after.keptUntil = after.keptUntil.last(after.tokenEnds)
 		return says(string(m.letter), m.content, true), after
 	case stored && m.lives:
 		return says(string(m.letter), m.content, false), m.entryState
@@ -142,6 +145,8 @@ func (in *entryCommand) filled(m moment) (answer, entryState) {
 // there is no value a cache takes the floor's own version, since the source is at it.
 func (in *entryCommand) putNewer(m moment) (answer, entryState) {
 	switch at := m.at(); {
+	case m.only && !in.only: // I43
+		return answer{tag: "refused"}, m.entryState
 	case in.version > at, in.version == at && !m.value() && !in.only:
 		return answer{}, in.stored(m, in.version)
 	case in.version == at && m.value() && in.body == m.body:

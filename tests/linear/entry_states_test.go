@@ -16,6 +16,7 @@ func (m moment) bare() entryState {
 func (in *entryCommand) stored(m moment, version uint64) entryState {
 	s := m.bare()
 	s.letter, s.content, s.bodyEnds = in.letter, content{in.body, version}, in.ran.plus(in.life)
+	s.only = in.only
 	return s
 }
 
@@ -100,7 +101,7 @@ func (s entryState) moments(now span) []moment {
 
 // keyEnds is when Redis drops the key: at the last end of what it holds.
 func (s entryState) keyEnds() span {
-	ends := s.bodyEnds.last(s.floorEnds)
+	ends := s.bodyEnds.last(s.floorEnds).last(s.keptUntil)
 	if s.letter == entry.Lease {
 		return ends.last(s.tokenEnds)
 	}
