@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -156,5 +157,33 @@ func TestShutdownWaitsForPendingInvalidations(t *testing.T) {
 	repairing.Wait()
 	if reply := server.Do(t, "EXISTS", "cocache:{}items:k"); !strings.HasPrefix(reply, ":0") {
 		t.Errorf("EXISTS after shutdown: %q", reply)
+	}
+}
+
+func TestShutdownSavesInvalidationsOrFails(t *testing.T) {
+	server := redistest.Start(t)
+	shutDown := func(state string) error {
+		t.Setenv("STATE_DIRECTORY", state)
+		server.Do(t, strings.Fields(acceptWrites)...)
+		text := fmt.Sprintf("version: 1\nlisten: { http: { address: '127.0.0.1:0' } }\nshutdown: { timeout: 100ms }\n"+
+			"redis: { addresses: [%q], command-timeout: 20s }\nnamespaces: { items: { codec: string } }\n", server.Addr)
+		cfg, err := config.Load("test.yaml", strings.NewReader(text), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &service{t: t, log: &capture.Buffer{}}
+		h := s.open(cfg, nil)
+		s.addr = h.Addr("http")
+		s.expectStatus(http.StatusNoContent, http.MethodPut, itemPath, "old")
+		server.Do(t, strings.Fields(refuseWrites)...)
+		s.expectStatus(http.StatusAccepted, http.MethodDelete, itemPath, "")
+		http.DefaultClient.CloseIdleConnections()
+		return h.Close()
+	}
+	if err := shutDown(t.TempDir()); err != nil {
+		t.Errorf("with a directory: %v", err)
+	}
+	if err := shutDown(os.DevNull); err == nil || !strings.HasSuffix(err.Error(), "invalidate-all on: items") {
+		t.Errorf("without a directory: %v", err)
 	}
 }

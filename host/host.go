@@ -257,7 +257,7 @@ func (h *Host) Drain() { h.lifecycle.Stop() }
 
 // Close stops the parts in the reverse order of their dependencies, so that the namespaces release
 // their leases while Redis is connected. Running work and queued invalidations get what Run has
-// left of shutdown.timeout.
+// left of shutdown.timeout. Invalidations that can be neither delivered nor saved are an error.
 func (h *Host) Close() error {
 	h.lifecycle.Stop()
 	err := h.stopListening()
@@ -268,7 +268,7 @@ func (h *Host) Close() error {
 	h.catalog.Close()
 	h.replication.Close()
 	h.deployments.Close()
-	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()))
+	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()), h.registry.LostInvalidations())
 	h.usage.Close()
 	h.loaders.Close()
 	h.backend.Close()

@@ -97,7 +97,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot deliver invalidations for {{ $labels.cocache_namespace }}"
-          description: Other instances may serve old values. Fix Redis before you restart this instance, because the retry queue is in memory.
+          description: Other instances may serve old values. Fix Redis. A restart keeps the queue if deploy.dir persists, but a crash loses it.
 
       # An instance cannot be scraped after it has lost its queue in a crash or a shutdown.
       - alert: CocacheInvalidationsDropped
@@ -114,8 +114,8 @@ groups:
           summary: "{{ $labels.instance }} may have lost invalidations for {{ $labels.cocache_namespace }}"
           description: >-
             Other instances may serve old values. This also fires for 10 minutes if the instance had pending invalidations at its last scrape,
-            and then disappeared or restarted. It may have delivered them since, and a queue that formed after that scrape goes unnoticed.
-            Unless the log shows a shutdown without "invalidations dropped", run cocache-run invalidate-all on the namespace once Redis is available.
+            and then disappeared or restarted. It may have delivered or saved them since, and a queue that formed after that scrape goes unnoticed.
+            Unless the log shows a shutdown without "invalidations dropped" and the instance has kept its directory, run cocache-run invalidate-all on the namespace once Redis is available.
 
       # Failed reads of any cause. The second condition finds the namespaces that are summed as _other.
       - alert: CocacheReadsFailing

@@ -213,7 +213,7 @@ metrics:                                     # Prometheus metrics
   ## secret that authenticates deployments in Redis; the same on every instance
   # key: "${DEPLOY_KEY:-}"
   # previous-key: "${OLD_DEPLOY_KEY:-}"      # the key that is being replaced, during a rotation
-  ## directory for the disk copy of deployments (default: below $STATE_DIRECTORY or ~/.local/state)
+  ## directory for the disk copy of deployments and for queued invalidations (default: below $STATE_DIRECTORY or ~/.local/state)
   # dir: /var/lib/cocache
   # max-bytes: 32MiB                         # maximum size of an upload; a script is also limited to 2MiB
   # max-per-minute: 30                       # maximum deployment attempts per namespace and instance

@@ -41,7 +41,7 @@ func (d *Deploy) value() field.Value {
 			Example: "${DEPLOY_KEY:-}", Value: field.Unless(&d.Key, field.SecretText(&d.Key))},
 		{Name: "previous-key", Doc: "the key that is being replaced, during a rotation",
 			Example: "${OLD_DEPLOY_KEY:-}", Value: field.Unless(&d.PreviousKey, field.SecretText(&d.PreviousKey))},
-		{Name: "dir", Doc: "directory for the disk copy of deployments (default: below $STATE_DIRECTORY or ~/.local/state)",
+		{Name: "dir", Doc: "directory for the disk copy of deployments and for queued invalidations (default: below $STATE_DIRECTORY or ~/.local/state)",
 			Example: "/var/lib/cocache", Value: field.Unless(&d.Dir, field.Text(&d.Dir))},
 		{Name: "max-bytes", Doc: "maximum size of an upload; a script is also limited to 2MiB", Value: field.Bytes(&d.MaxBytes)},
 		{Name: "max-per-minute", Doc: "maximum deployment attempts per namespace and instance", Value: field.Count(&d.MaxPerMinute, 1)},

@@ -1,7 +1,12 @@
 package cache
 
 import (
+	"cmp"
 	"context"
+	"log/slog"
+
+	"github.com/cocache/cocache/runtime/internal/coherence"
+	"github.com/cocache/cocache/runtime/internal/entryrules"
 )
 
 // Backlog is the set of invalidations that a namespace has accepted and Redis has
@@ -11,8 +16,22 @@ type Backlog struct{ c *core }
 // BacklogOf returns a live view of the backlog of s.
 func BacklogOf(s Space) Backlog { return Backlog{s.view().core} }
 
+// NewBacklog returns an empty backlog for Restore, without opening its namespace or waiting for Redis.
+// It uses only Name, Policy, L1, Node, Logger and Region. L1 must implement TagL1. The caller must call
+// Flush or Await before it closes the Redis client.
+func NewBacklog(o Options) Backlog {
+	rules := &entryrules.Rules{Policy: o.Policy.WithDefaults()}
+	rules.Policy.StaleTTL = 0 // the values may have been invalidated long ago
+	c := &core{name: o.Name, log: cmp.Or(o.Logger, slog.Default()).With("namespace", o.Name)}
+	c.tiers = coherence.New(coherence.Options{Node: o.Node, L1: o.L1, TagL1: o.L1.(TagL1), Log: c.log, OnRetry: c.counts.retry}, rules)
+	c.tiers.Share(o.Region)
+	c.tiers.L2.Close()
+	c.pending = &c.tiers.Pending
+	return Backlog{c}
+}
+
 // Retire closes s like Close, but keeps retrying its backlog. The caller must call
-// Flush on the result, even after an error, before it closes the Redis client.
+// Flush or Await on the result, even after an error, before it closes the Redis client.
 func Retire(ctx context.Context, s Space) (Backlog, error) {
 	b := BacklogOf(s)
 	b.c.refuseWork()
@@ -30,7 +49,18 @@ func (b Backlog) Err() error { return b.c.tiers.Retrier.Err() }
 // Flush waits until the backlog of a retired namespace is empty. If ctx ends first,
 // each invalidation is tried once more; those that fail are logged and counted in
 // Stats.Dropped.
-func (b Backlog) Flush(ctx context.Context) { b.c.tiers.Retrier.Wait(ctx) }
+func (b Backlog) Flush(ctx context.Context) { b.c.tiers.Retrier.Flush(ctx) }
+
+// Await is Flush for a caller that has saved the backlog. It returns how many invalidations have
+// failed, and neither logs nor counts them.
+func (b Backlog) Await(ctx context.Context) (failed int) { return b.c.tiers.Retrier.Wait(ctx) }
+
+// Encode returns the backlog in the form that Restore reads. It contains the keys as text.
+func (b Backlog) Encode() []byte { return b.c.tiers.Retrier.Encode() }
+
+// Restore adds what Encode has returned to a result of NewBacklog. If stored is damaged or has a
+// later format, it adds an invalidation of the whole namespace instead, and returns the reason.
+func (b Backlog) Restore(stored []byte) error { return b.c.tiers.Retrier.Restore(stored) }
 
 // CopyTo queues the backlog in s too, so that s does not read invalidated values
 // from Redis. s must be a cache with the same name that has not served a read yet.

@@ -13,7 +13,7 @@ import (
 func (c *core) Close(ctx context.Context) error {
 	c.refuseWork()
 	c.tiers.Retrier.Stop()
-	c.tiers.Retrier.Wait(ctx)
+	c.tiers.Retrier.Flush(ctx)
 	return c.shutDown(ctx)
 }
 

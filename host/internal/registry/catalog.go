@@ -26,6 +26,8 @@ type Catalog interface {
 	Replicated() []string
 	// ID returns the ID of the tenant that has a name now, or "".
 	ID(name string) string
+	// Deleted reports whether the tenant with an ID is known to have been deleted.
+	Deleted(id string) bool
 	// Added returns when a namespace was added to its tenant, or the zero time.
 	Added(name nsname.Name) time.Time
 	// Confirm reports whether the subscribers have been told of every acknowledged change of a loader.

@@ -78,6 +78,8 @@ func (c *fakeCatalog) Replicated() []string { return nil }
 
 func (c *fakeCatalog) ID(string) string { return "" }
 
+func (c *fakeCatalog) Deleted(id string) bool { return id == "iddeleted" }
+
 func (c *fakeCatalog) Subscribe(changed func(catalog.Change)) { c.subscriber = changed }
 
 func (c *fakeCatalog) announce(name string) {

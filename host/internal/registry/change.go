@@ -238,6 +238,9 @@ func (c *change) commit(ctx context.Context) error {
 		return errors.Join(err, c.abort())
 	}
 	c.beginRules(ctx)
+	if r := c.registry; !r.onDemand && r.View().Generation == 0 {
+		r.spool.start(c.view.Config)
+	}
 	c.publish()
 	c.endRules(c.registry.deadline)
 	c.registry.background.Go(func() {
@@ -425,12 +428,14 @@ func (v *Version) awaitRequests(ctx context.Context) {
 // Its queued invalidations are retried in the background until ctx ends (rule 5).
 func (e *entry) Close(ctx context.Context) (err error) {
 	r, last := e.registry, e.active()
+	var queue *spooled
 	if last.Space != nil {
 		last.leaveRules(ctx)
 		var backlog cache.Backlog
 		if backlog, err = cache.Retire(ctx, last.Space); backlog.Len() > 0 {
 			e.log.Warn("namespace closed with pending invalidations; still retrying", "pending", backlog.Len())
 		}
+		queue = r.spool.keep(e.name, backlog)
 	}
 	err = errors.Join(err, last.source.GiveWay(ctx, nil))
 	last.storage.Flush(ctx)
@@ -441,8 +446,8 @@ func (e *entry) Close(ctx context.Context) (err error) {
 	close(e.closed)
 	r.background.Go(func() {
 		defer r.removed.delete(e)
-		if backlog, ok := e.backlog(); ok {
-			backlog.Flush(ctx)
+		if queue != nil {
+			r.spool.deliver(ctx, queue)
 		}
 	})
 	return err

@@ -12,7 +12,7 @@
 //  3. A version stays open until its requests have released it, or for shutdown.timeout.
 //  4. A removed namespace stays open while a replaced loader or join can still read it.
 //  5. A removed namespace's queued invalidations are still delivered (I13 in docs/internals/invariants.md), and
-//     a new namespace of the same name inherits them.
+//     a new namespace of the same name inherits them. Until then, they are kept on disk for the next process (spool.go).
 //
 // The namespaces of the configuration stay open. Those of tenants come from a [Catalog]. They are
 // opened at their first use and closed when they are idle (tenant.go), or earlier when memory is
@@ -94,6 +94,7 @@ type Registry struct {
 	quotas  atomic.Pointer[quotaList]
 
 	removed    removedEntries
+	spool      *spool
 	background sync.WaitGroup // closes what changes have replaced or removed
 }
 
@@ -101,6 +102,7 @@ type Registry struct {
 // of cfg. When deadline ends, the work that closing a namespace waits for is canceled.
 func New(deadline context.Context, cfg *config.Config, o Options) *Registry {
 	r := newRegistry(deadline, cfg, o)
+	r.spool = newSpool(r)
 	o.Region.OnSweep(r.clearShared)
 	if o.Catalog != nil {
 		o.Catalog.Subscribe(r.tenantChanged)
@@ -150,8 +152,13 @@ func (r *Registry) StorageQuotas() []*quota.Quota {
 }
 
 // BacklogError returns the error of a queued invalidation that keeps failing, in an open or a
-// removed namespace.
+// removed namespace, or from an earlier process.
 func (r *Registry) BacklogError() error {
+	for _, backlog := range r.spool.backlogs("") {
+		if err := backlog.Err(); err != nil {
+			return err
+		}
+	}
 	for owner := range r.withTenants() {
 		for _, e := range slices.AppendSeq(owner.removed.all(), owner.all()) {
 			if err := e.backlogError(); err != nil {

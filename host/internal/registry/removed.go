@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/cache"
 )
 
 // removedEntries are those that are still closing or delivering queued invalidations. Other
@@ -54,7 +55,9 @@ func (r *removedEntries) admit(ctx context.Context, e *entry) error {
 		case <-ctx.Done():
 			return fmt.Errorf("open namespace %s: the previous namespace of that name is still finishing requests: %w", e.name, context.Cause(ctx))
 		}
-		if backlog, ok := earlier.backlog(); ok && e.kind.Sole() && backlog.Len() > 0 {
+	}
+	for _, backlog := range r.backlogsBefore(e) {
+		if e.kind.Sole() && backlog.Len() > 0 {
 			return fmt.Errorf("open namespace %s: a removed cache of that name has pending invalidations, which would delete "+
 				"data of this %s; reload when Redis has recovered, or use another name", e.name, e.kind)
 		}
@@ -65,11 +68,22 @@ func (r *removedEntries) admit(ctx context.Context, e *entry) error {
 // copyBacklogs queues the invalidations of earlier entries with the same name in v too, so that v
 // does not read invalidated values from Redis.
 func (r *removedEntries) copyBacklogs(v *Version) {
-	for _, earlier := range r.named(v.entry.name) {
-		if backlog, ok := earlier.backlog(); ok && v.Space != nil {
+	for _, backlog := range r.backlogsBefore(v.entry) {
+		if v.Space != nil {
 			backlog.CopyTo(v.Space)
 		}
 	}
+}
+
+// backlogsBefore returns those of the earlier entries with the name of e, in this process or an earlier one.
+func (r *removedEntries) backlogsBefore(e *entry) []cache.Backlog {
+	backlogs := e.registry.spool.backlogs(e.name)
+	for _, earlier := range r.named(e.name) {
+		if backlog, ok := earlier.backlog(); ok {
+			backlogs = append(backlogs, backlog)
+		}
+	}
+	return backlogs
 }
 
 func (r *removedEntries) all() (all []*entry) {

@@ -72,6 +72,7 @@ func (r *Registry) newOpenTenant(name string) *openTenant {
 	t.registry.changes, t.registry.removed.deleted = r.changes, make(chan struct{}, 1)
 	t.registry.onDemand, t.registry.opts.Catalog = true, nil
 	t.registry.owner = t
+	t.registry.spool = r.spool
 	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
 	t.registry.group.RequireOpenInputs()
 	t.revision.Store(1)

@@ -38,11 +38,12 @@ type Retrier struct {
 	abort    context.CancelFunc
 
 	lastErr           atomic.Pointer[error]
+	givenUp           atomic.Int64 // failed their last attempt; reset by Wait
 	dropped           atomic.Uint64
 	retryLog, dropLog notice.Notice
 }
 
-// New returns a Retrier for queue. To shut it down, call Seal and then Wait.
+// New returns a Retrier for queue. To shut it down, call Seal and then Wait or Flush.
 func New(queue *pending.Queue, attempt Attempt, log *slog.Logger) *Retrier {
 	r := &Retrier{queue: queue, attempt: attempt, log: log}
 	r.active, r.stop = context.WithCancel(context.Background())
@@ -87,16 +88,23 @@ func (r *Retrier) Seal() {
 	r.sealed = true
 }
 
-// Stop gives each invalidation one last attempt. Those that fail it are dropped.
+// Stop gives each invalidation one last attempt. Those that fail it leave the queue.
 func (r *Retrier) Stop() { r.stop() }
 
-// Wait returns when the queue is empty. It calls Stop if ctx ends first.
-func (r *Retrier) Wait(ctx context.Context) {
+// Wait returns when the queue is empty. It calls Stop if ctx ends first, and returns how many
+// invalidations have failed their last attempt.
+func (r *Retrier) Wait(ctx context.Context) (failed int) {
 	defer context.AfterFunc(ctx, func() {
 		r.stop()
 		time.AfterFunc(lastAttemptTimeout, r.abort)
 	})()
 	r.running.Wait()
+	return int(r.givenUp.Swap(0))
+}
+
+// Flush is Wait for a caller that has not saved the queue. It logs and counts what is lost.
+func (r *Retrier) Flush(ctx context.Context) {
+	r.drop(r.Wait(ctx), "Redis did not accept them before shutdown; run invalidate-all on this namespace when it has recovered")
 }
 
 // Err returns the error of the last failed attempt, or nil if the queue is empty.
@@ -125,11 +133,9 @@ func (r *Retrier) run() {
 		case <-r.active.Done():
 		}
 	}
-	lost := 0
 	for failures := r.queue.Last(); len(failures) > 0; failures = r.queue.Last() {
-		lost += r.try(failures)
+		r.givenUp.Add(int64(r.try(failures)))
 	}
-	r.drop(lost, "Redis did not accept them before shutdown; run invalidate-all on this namespace when it has recovered")
 }
 
 // try makes one attempt and reschedules the invalidations that fail again.

@@ -66,6 +66,7 @@ var faults = []fault{
 	{name: "a failover", failsReads: true, losesWrites: true, begin: func(t *testing.T, w *world, dice *rand.Rand) func() {
 		return pick(dice, []*servicetest.Fleet{w.eu, w.us}).Redis.FailOver(t)
 	}},
+	{name: "a restart during an outage", failsReads: true, begin: restartInOutage},
 }
 
 func pick[T any](dice *rand.Rand, from []T) T { return from[dice.IntN(len(from))] }
@@ -164,7 +165,7 @@ func (e *episode) run(t *testing.T, dice *rand.Rand) {
 	var checking sync.WaitGroup
 	for _, u := range updates {
 		for _, in := range e.instances {
-			checking.Go(func() { e.checkEventually(t, u, in) })
+			checking.Go(func() { checkEventually(t, u, in) })
 		}
 	}
 	checking.Wait()
@@ -241,7 +242,7 @@ func (e *episode) checkLatest(t *testing.T, u *update, in *servicetest.Instance)
 }
 
 // checkEventually runs when all faults have ended. A value that Redis keeps would stay for an hour.
-func (e *episode) checkEventually(t *testing.T, u *update, in *servicetest.Instance) {
+func checkEventually(t *testing.T, u *update, in *servicetest.Instance) {
 	deadline := time.Now().Add(memoryBound)
 	for _, key := range keys {
 		for {

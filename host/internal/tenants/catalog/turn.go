@@ -64,6 +64,12 @@ func (c *Catalog) View(ctx context.Context, task func(Turn)) error {
 	})
 }
 
+// Deleted reports whether a tenant's record says that it was deleted. An unknown ID was not.
+func (c *Catalog) Deleted(id string) (deleted bool) {
+	_ = c.View(c.ctx, func(t Turn) { deleted = t.Entry(id) != nil && t.Entry(id).Record().Deleted }) // fails only after Close
+	return deleted
+}
+
 // Refresh reads the latest changes, and writes back what Redis lacks. It fails with ErrUnavailable or ErrWrongKey.
 func (c *Catalog) Refresh(ctx context.Context) error {
 	return c.store.inTurn(ctx, func() error { return c.store.refresh(ctx) })

@@ -1,0 +1,269 @@
+package registry
+
+// This file keeps the queued invalidations of closed namespaces on disk until they are delivered (rule 5).
+//
+// A closed namespace's queue only shrinks, so its file is written once and never changed. Whichever instance has
+// delivered all of a file removes it. Instances that share a directory therefore need no lock: at worst, several
+// deliver the same file.
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/cache"
+	wire "github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+const (
+	spoolRoot   = "_invalidations"
+	spoolSuffix = ".queue"
+	// spoolInterval is how often an instance looks for the files of others that share its directory.
+	spoolInterval = 2 * time.Second
+)
+
+// spool is shared by the registries of a service and of its tenants.
+type spool struct {
+	service *Registry
+	writing sync.Mutex // held to write a file, because concurrent writers would poll for the directory's lock
+
+	mu       sync.Mutex
+	known    map[string]bool          // guarded by mu; the paths that this process has written or read
+	restored map[cache.Backlog]string // guarded by mu; the undelivered ones from files, with their storage names
+	lost     map[string]bool          // guarded by mu; the qualified names of the namespaces that lost any
+}
+
+func newSpool(service *Registry) *spool {
+	return &spool{service: service, known: map[string]bool{}, restored: map[cache.Backlog]string{}, lost: map[string]bool{}}
+}
+
+// spoolDir returns "" if there is no directory. Each keyspace has its own, so that no instance delivers a file to
+// the wrong one. The servers count only without deploy.dir, because different services can have the same default.
+func spoolDir(cfg *config.Config) string {
+	dir := records.Dir(config.Deploy{Dir: cfg.Deploy.Dir, ConfigFile: cmp.Or(cfg.Deploy.ConfigFile, cfg.Path())})
+	if dir == "" {
+		return ""
+	}
+	keyspace := []string{cfg.Redis.KeyPrefix, fmt.Sprint(cfg.Redis.DB), cfg.Region.Name}
+	if cfg.Deploy.Dir == "" {
+		keyspace = slices.Concat(keyspace, []string{cfg.Redis.Sentinels.Master}, slices.Sorted(slices.Values(cfg.Redis.Addresses)))
+	}
+	return filepath.Join(dir, spoolRoot, files.Sum([]byte(strings.Join(keyspace, "\n")))[:16])
+}
+
+func (s *spool) dir() string { return spoolDir(s.service.View().Config) }
+
+// spooled is a backlog that accepts no more invalidations.
+type spooled struct {
+	cache.Backlog
+	name   string   // the storage name
+	stored []byte   // what it held when it was closed or restored
+	paths  []string // the files that hold that
+}
+
+// keep saves the backlog of a namespace that has just closed. That precedes the wait for Redis, which a supervisor
+// may end by killing the process. The caller must pass the result to deliver.
+func (s *spool) keep(name string, backlog cache.Backlog) *spooled {
+	q := &spooled{Backlog: backlog, name: name}
+	if backlog.Len() > 0 {
+		q.stored = backlog.Encode()
+		_ = s.save(q) // deliver tries again, and reports a loss
+	}
+	return q
+}
+
+// save writes q to the current directory, unless it is there. A reload may have changed deploy.dir.
+func (s *spool) save(q *spooled) error {
+	dir := s.dir()
+	if dir == "" {
+		return errors.New("the service has no state directory; set deploy.dir")
+	}
+	if len(q.paths) > 0 && filepath.Dir(q.paths[len(q.paths)-1]) == dir {
+		return nil
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	path := filepath.Join(dir, rand.Text()+"."+q.name+spoolSuffix)
+	s.claim(path)
+	if err := records.WriteFile(dir, filepath.Base(path), q.stored); err != nil {
+		return err
+	}
+	q.paths = append(q.paths, path)
+	return nil
+}
+
+// claim reports whether a file is new to this process.
+func (s *spool) claim(path string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	isNew := !s.known[path]
+	s.known[path] = true
+	return isNew
+}
+
+// deliver waits until Redis has accepted all of q, and then removes its files. They stay if ctx ends first.
+func (s *spool) deliver(ctx context.Context, q *spooled) {
+	failed := q.Await(ctx)
+	if failed == 0 {
+		s.remove(q.paths)
+		return
+	}
+	log := s.service.opts.Log.With("namespace", q.name, "keys", failed)
+	if err := s.save(q); err != nil {
+		log.Error("invalidations dropped", "error", err, "why", "Redis did not accept them before shutdown, and they "+
+			"could not be saved; run invalidate-all on this namespace when Redis has recovered")
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.lost[nsname.Parse(q.name).String()] = true
+		return
+	}
+	log.Warn("invalidations saved; the next instance that uses this directory delivers them", "directory", s.dir())
+}
+
+func (s *spool) remove(paths []string) {
+	for _, path := range paths {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			s.service.opts.Log.Warn("failed to remove saved invalidations; the next start repeats them", "error", err)
+			continue
+		}
+		s.mu.Lock()
+		delete(s.known, path)
+		s.mu.Unlock()
+	}
+}
+
+// start restores the files that earlier processes have left, and from then on those that others write. It must
+// precede the publication of the first namespaces, which inherit them.
+func (s *spool) start(cfg *config.Config) {
+	r, dir := s.service, spoolDir(cfg)
+	if dir != "" {
+		records.RemoveTempFiles(dir)
+		all, _ := fs.Glob(os.DirFS(filepath.Dir(dir)), "*/*"+spoolSuffix) // the pattern is valid
+		if i := slices.IndexFunc(all, func(path string) bool { return filepath.Dir(path) != filepath.Base(dir) }); i >= 0 {
+			r.opts.Log.Warn("found invalidations that were saved for another Redis; if it has this one's data, move them",
+				"from", filepath.Join(filepath.Dir(dir), filepath.Dir(all[i])), "to", dir)
+		}
+	}
+	if err := s.restoreAll(cfg); err != nil {
+		r.opts.Log.Error("cannot look for saved invalidations; retrying", "error", err)
+	}
+	r.background.Go(func() {
+		for wait.Sleep(r.tenants.ctx, spoolInterval) {
+			_ = s.restoreAll(r.View().Config) // it was logged at the start
+		}
+	})
+}
+
+func (s *spool) restoreAll(cfg *config.Config) error {
+	dir := spoolDir(cfg)
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil
+	}
+	byName := map[string][]string{}
+	for _, e := range entries {
+		base, isQueue := strings.CutSuffix(e.Name(), spoolSuffix)
+		_, name, _ := strings.Cut(base, ".")
+		// A colon or an exclamation mark would lead into the Redis keys of somebody else.
+		if path := filepath.Join(dir, e.Name()); isQueue && name != "" && !strings.ContainsAny(name, ":!") && s.claim(path) {
+			byName[name] = append(byName[name], path)
+		}
+	}
+	for name, paths := range byName {
+		s.restore(cfg, name, paths)
+	}
+	return err
+}
+
+// restore delivers the files of one namespace, which need not be open or defined.
+func (s *spool) restore(cfg *config.Config, name string, paths []string) {
+	r := s.service
+	log := r.opts.Log.With("namespace", name)
+	ns, exists := r.definitionOf(cfg, name)
+	if !exists || ns.Policy.Type.Sole() {
+		log.Warn("discarded saved invalidations, because the namespace is now a store or its tenant was deleted")
+		s.remove(paths)
+		return
+	}
+	o := cache.Options{Name: name, Policy: ns.Policy, Node: wire.NewNodeID(), Logger: r.opts.Log}
+	o.L1 = r.opts.Redis.Namespace(name, o.Node)
+	r.opts.Region.Configure(&o, ns)
+	q := &spooled{Backlog: cache.NewBacklog(o), name: name, paths: paths}
+	for _, path := range paths {
+		stored, err := os.ReadFile(path)
+		if errors.Is(err, fs.ErrNotExist) { // another instance has delivered it
+			continue
+		}
+		if err = cmp.Or(err, q.Restore(stored)); err != nil {
+			log.Error("cannot read saved invalidations; invalidating the whole namespace instead", "file", path, "error", err)
+		}
+	}
+	q.stored = q.Encode()
+	log.Info("restored saved invalidations", "pending", q.Len())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.restored[q.Backlog] = name
+	r.background.Go(func() {
+		s.deliver(r.deadline, q)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.restored, q.Backlog)
+	})
+}
+
+// definitionOf reports false for a namespace of a deleted tenant. Any other one may be served by other instances.
+// If this one has no definition of it, it counts as a versioned cache, whose invalidations keep the versions.
+func (r *Registry) definitionOf(cfg *config.Config, name string) (_ config.Namespace, exists bool) {
+	id, defined := nsname.Parse(name), cfg.Namespaces
+	if id.Tenant != "" && r.opts.Catalog != nil {
+		if t, err := r.opts.Catalog.Peek(cfg, id.Tenant); err == nil && t.ID == id.ID {
+			defined = slices.Collect(maps.Values(definitionsOf(t, id.Tenant)))
+		} else if r.opts.Catalog.Deleted(id.ID) {
+			return config.Namespace{}, false
+		}
+	}
+	if i := slices.IndexFunc(defined, func(ns config.Namespace) bool { return ns.Name == name && ns.Join == nil }); i >= 0 {
+		return defined[i], true
+	}
+	return config.Namespace{Name: name, Policy: policy.Policy{Type: policy.VersionedCache}}, true
+}
+
+// backlogs returns the restored backlogs of a namespace, or those of all if name is "".
+func (s *spool) backlogs(name string) (found []cache.Backlog) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for backlog, of := range s.restored {
+		if name == "" || name == of {
+			found = append(found, backlog)
+		}
+	}
+	return found
+}
+
+// LostInvalidations returns an error if Close has neither delivered nor saved all queued invalidations.
+func (r *Registry) LostInvalidations() error {
+	r.spool.mu.Lock()
+	defer r.spool.mu.Unlock()
+	if len(r.spool.lost) == 0 {
+		return nil
+	}
+	return fmt.Errorf("queued invalidations were neither delivered nor saved; when Redis has recovered, run invalidate-all on: %s",
+		strings.Join(slices.Sorted(maps.Keys(r.spool.lost)), ", "))
+}
