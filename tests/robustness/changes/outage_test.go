@@ -78,11 +78,11 @@ func restartInOutage(t *testing.T, w *world, dice *rand.Rand) (heal func()) {
 func relaunch(t *testing.T, in *servicetest.Instance) {
 	in.Launch(t)
 	servicetest.Eventually(t, in.Name+" serves", func() bool {
-		return in.Send("GET /livez", "").Status == http.StatusOK && strings.Contains(in.Process().Log(), " serving")
+		return in.Send("GET /livez", "").Status == http.StatusOK && strings.Contains(in.Process().Log(), "msg=serving")
 	})
 }
 
-// refuseConnections makes a Redis close all connections but those of its replica. It keeps its data.
+// refuseConnections makes a Redis stop listening, and close all connections but that of its replica. It keeps its data.
 func refuseConnections(t *testing.T, address string) (accept func()) {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
@@ -96,8 +96,9 @@ func refuseConnections(t *testing.T, address string) (accept func()) {
 			t.Fatalf("%s: %q, %v", command, reply, err)
 		}
 	}
-	do("CONFIG SET maxclients 1")
+	do("CONFIG SET port 0")
 	do("CLIENT KILL TYPE normal")
 	do("CLIENT KILL TYPE pubsub")
-	return func() { do("CONFIG SET maxclients 900") } // within the lowest usual limit of open files
+	_, port, _ := strings.Cut(address, ":")
+	return func() { do("CONFIG SET port " + port) }
 }
