@@ -264,6 +264,6 @@ func (r *Registry) LostInvalidations() error {
 	if len(r.spool.lost) == 0 {
 		return nil
 	}
-	return fmt.Errorf("queued invalidations were neither delivered nor saved; when Redis has recovered, run invalidate-all on: %s",
-		strings.Join(slices.Sorted(maps.Keys(r.spool.lost)), ", "))
+	return fmt.Errorf("queued invalidations were neither delivered nor saved; "+
+		"when Redis has recovered, run invalidate-all on: %s", strings.Join(slices.Sorted(maps.Keys(r.spool.lost)), ", "))
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,10 +71,10 @@ func (f restarts) startWith(change func(*config.Config), namespaces ...string) i
 	o.Redis = l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: f.redis.Dial, Logger: o.Log})
 	feed := channel.Open(o.Redis, channel.Options{Logger: o.Log})
 	o.Feed = feed
-	in.exit = func() {
+	in.exit = sync.OnceFunc(func() {
 		feed.Close()
 		o.Redis.Close()
-	}
+	})
 	o.Region = region.New(cfg, region.Options{Redis: o.Redis, Log: o.Log})
 	var deadline context.Context
 	deadline, in.expire = context.WithCancel(context.Background())
@@ -241,6 +242,7 @@ func TestSavedInvalidationsStayUntilTheyAreDelivered(t *testing.T) {
 			}
 		}
 		second := f.start(keep)
+		defer second.stop()
 		f.wantFiles(1) // which is what a crash would leave
 		second.stop()
 		f.want("after another restart", f.wantFiles(1)[0], path)
