@@ -13,7 +13,7 @@
 --   4 version         20 digits
 --   5 tombstone-ttl   how long it counts, ms
 --   6 stale-ttl       how long a value may be shown on, ms; 0: not at all
---   7 writer          store, or cache: then a store's value stays, and counts as no value
+--   7 writer          cache: a store's value stays, and counts as no value; store: the tombstone is marked; or any
 -- Replies
 --   late now              began after not-after; nothing was done
 --   dropped now existed   1 if there was a value, or something that is no entry; else 0
@@ -61,6 +61,7 @@ else
     local life = redis.call('PTTL', KEYS[1]) -- for a write that changes nothing
     if life < 0 then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], math.max(life, 1)) end
   end
-  redis.call('SET', KEYS[1], '\255\2041T' .. rest .. string.rep('0', 50) .. string.rep('\0', 31), 'PX', ARGV[5])
+  local tail = string.rep('\0', 24) .. (ARGV[7] == 'store' and '\255' or '\0') .. string.rep('\0', 6)
+  redis.call('SET', KEYS[1], '\255\2041T' .. rest .. string.rep('0', 50) .. tail, 'PX', ARGV[5])
 end
 return {'dropped', clock, existed and '1' or '0'}

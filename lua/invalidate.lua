@@ -12,7 +12,7 @@
 --   3 frame           the invalidation message
 --   4 stale-ttl       how long a value may be shown on, ms; 0: not at all
 --   5 tombstone-ttl   how long its version counts, ms; 0: not at all
---   6 writer          store, or cache: then a store's values stay
+--   6 writer          cache: a store's values stay; else store or any
 -- Replies
 --   late now      began after not-after; nothing was done
 --   done now

@@ -23,7 +23,7 @@
 --   miss now                     nothing here and no lease was asked for
 --   unreadable now content       not an entry of ours
 --   newer now                    an entry of a later format
---   foreign-type now             not a string
+--   foreign-type now             not a string; or a store's tombstone, if a token was asked for
 -- Keeps: I2 I4 I8 I14 I15 I19 I26 I43
 local NONE = '\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- literals, because string.rep would take a tenth of the script's time
 local NOTHING = '0000000000000000000000000000000000000000000000000000000000000000000000000000000000000\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' -- a header from the floor on
@@ -75,6 +75,7 @@ if entry ~= '' or redis.call('EXISTS', KEYS[1]) == 1 then
     end
   elseif state == 'S' or state == 'T' then
     -- nobody holds a lease: as absent, but for the copy and the floor
+    if ARGV[2] ~= '' and is_store_value(KEYS[1], entry) then return {'foreign-type', clock} end
   elseif ends > now or state == 'V' and now - ends < tonumber(ARGV[6]) then
     local refresh = 'none'
     local window = tonumber(ARGV[4])

@@ -158,7 +158,7 @@ func keyFault(err error) *Problem {
 }
 
 // errDamaged is what the log is told of a damaged value: not its key.
-var errDamaged = errors.New("the stored value is corrupt and cannot be reloaded; overwrite or delete the key")
+var errDamaged = errors.New("the stored value is corrupt, or a namespace of another type with the same name has written it; overwrite or delete the key")
 
 // Unmatched is the problem of a condition that the value with an entity tag, or a key
 // without a value, does not meet.

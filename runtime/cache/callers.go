@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// anchorTTLs is the longest life of an anchor in multiples of the namespace's TTL. No entry outlives its anchor.
-	anchorTTLs = 4
+	// callerTTLs is the longest life of a caller's entry in multiples of the namespace's TTL.
+	callerTTLs = 4
 	// maxAnchorTTL stands for forever, because a key without an expiry in its header has none in Redis.
 	maxAnchorTTL = 100 * 365 * 24 * time.Hour
 	// anchorAttempts limits the reads of a plain key whose lease another load holds.
@@ -64,21 +64,26 @@ func (l *load) loadForCaller(ctx context.Context, req loader.Request) (loader.Re
 	if who == nil {
 		return loader.Result{}, errReservedKey
 	}
-	l.dependOn(ctx, who.Key)
+	l.dependOn(ctx, who.Key, l.maxCallerTTL())
 	req.Key = who.Key
 	return l.source().Load(caller.With(ctx, who), req)
 }
 
+func (c *Cache) maxCallerTTL() time.Duration {
+	return min(callerTTLs*min(c.policy.TTL, maxAnchorTTL/callerTTLs), c.policy.MaxTTL)
+}
+
 // dependOn makes whatever entry the key has in L1 an input of the loader call. It must precede the load, so
 // that an invalidation during it is noticed. If there is no entry and none can be stored, the input guards only
-// this instance's copy.
-func (l *load) dependOn(ctx context.Context, key string) {
+// this instance's copy. If that entry is an anchor, the result lives for at most maxTTL.
+func (l *load) dependOn(ctx context.Context, key string, maxTTL time.Duration) {
 	input, ttl, isAnchor := l.missingInput(key), Forever, false
 	if l.mayFill() {
 		input, ttl, isAnchor = l.anchorOf(ctx, key)
 	}
 	if isAnchor {
 		l.anchors = append(l.anchors, input)
+		ttl = min(ttl, maxTTL)
 	}
 	loaderCallOf(ctx).inputs.Add(ttl, input.ID != "", input)
 }
@@ -144,12 +149,10 @@ func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Ma
 }
 
 func (c *Cache) storeAnchor(ctx context.Context, key string, lease entry.Token, mark entry.Mark) (entry.Token, time.Duration) {
-	anchor := l1.Fill{State: entry.Negative, TTL: min(c.policy.MaxTTL, maxAnchorTTL), Renews: mark == ""}
-	if c.verifier.CanRetain() {
+	anchor := l1.Fill{State: entry.Negative, TTL: c.maxCallerTTL(), Renews: mark == ""}
+	if c.verifier.CanRetain() { // it lasts while entries depend on it, so it cuts none of them short
+		anchor.TTL = maxAnchorTTL
 		anchor.Unretained = c.policy.Loads.Timeout + c.policy.LeaseTTL
-	}
-	if c.policy.TTL < anchor.TTL/anchorTTLs {
-		anchor.TTL = anchorTTLs * c.policy.TTL
 	}
 	never := entry.Witness{Tag: true, Namespace: c.tiers.Self.Name, Name: anchorTag, ID: noID}
 	anchor.Body.Validity = entry.Validity{Tracked: true, Generation: c.rules.Generation, Mark: mark, Witnesses: entry.EncodeWitnesses([]entry.Witness{never})}

@@ -97,7 +97,9 @@ func (c *Cache) fetch(ctx context.Context, reads []read, items []Item) {
 			c.joinFlights(ctx, parent, after, reads[i:i+1], items)
 		}
 		r.recordInput(parent, &items[r.index])
-		r.refreshIfDue(ctx)
+		if parent == nil { // renewing an input would end the result of the loader that has just read it (I26)
+			r.refreshIfDue(ctx)
+		}
 	}
 }
 

@@ -33,10 +33,10 @@ func (r *read) refreshPoint(left, lifetime time.Duration) l2.Instant {
 	return r.sent.Add(max(left-window, 0))
 }
 
-// noteShortLifetime warns once that refresh-window does not apply to a loaded value.
+// noteShortLifetime warns once that refresh-window does not apply to a loaded value because of its own TTL.
 func (l *load) noteShortLifetime() {
 	isValue := l.Lookup.Kind == Value && !l.absentTTL && httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind == httpvalue.Complete
-	if l.value.Dated && isValue && !l.warnedOfWindow.Swap(true) {
+	if l.value.Dated && isValue && !l.shortened && !l.warnedOfWindow.Swap(true) {
 		l.warn(fmt.Sprintf("a value expires without a refresh, because its TTL of %s is within refresh-window = %s; "+
 			"to refresh such values, shorten the window", l.value.TTL.Round(time.Millisecond), policy.Text(l.policy.RefreshWindow)))
 	}

@@ -164,3 +164,17 @@ func TestValueThatFitsTheWindowJustExpires(t *testing.T) {
 		}
 	})
 }
+
+func TestLoaderDoesNotRefreshItsInput(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.source.set("k", "v")
+		p := w.pair(refreshing, tagCapable)
+		p.input.get(t, "k")
+		time.Sleep(7 * time.Second)
+		p.derived.get(t, "k")
+		synctest.Wait()
+		if loads := w.source.count("k"); loads != 1 {
+			t.Errorf("the input was loaded %d times, which has ended its dependent", loads)
+		}
+	})
+}

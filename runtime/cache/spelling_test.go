@@ -3,6 +3,7 @@ package cache_test
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/runtime/cache"
@@ -54,3 +55,25 @@ func TestKeyInAnotherSpellingGetsNoRemoteLease(t *testing.T) {
 		}
 	})
 }
+
+func TestAnchorsDoNotShortenRefreshedEntries(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.source.set("k", "v")
+		w.source.set("long", "v")
+		long := w.instance(refreshing, retaining, slowly(0, time.Hour))
+		if found, err := long.Get(caller.WithSpelling(ctx, "long", "spelled"), "long"); err != nil || found.TTL != time.Hour {
+			t.Errorf("a value with a spelling lives for %v: %v", found.TTL, err)
+		}
+		a := w.instance(refreshing, retaining)
+		for second := range 60 {
+			found, err := a.Get(caller.With(ctx, user("ada")), user("ada").EntryKey)
+			if err != nil || second > 0 && found.Source == cache.FromLoader {
+				t.Fatalf("after %d s, a caller's read has waited: %v", second, err)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+// retaining replaces the stage with an L1 that has every capability.
+func retaining(o *cache.Options) { o.L1 = o.L1.(*stage).VersionedL1 }

@@ -15,7 +15,7 @@ import (
 	"github.com/cocache/cocache/runtime/store"
 )
 
-// storeOfTheSameName writes a value and a set to the namespace, and returns a function that checks them.
+// storeOfTheSameName writes a value, a set and a tombstone to the namespace, and returns a function that checks them.
 func (w *world) storeOfTheSameName(codec policy.Codec) (check func()) {
 	t := w.t
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: w.redis.Dial, Logger: w.log})
@@ -34,12 +34,21 @@ func (w *world) storeOfTheSameName(codec policy.Codec) (check func()) {
 	_, err = values.Put(ctx, "value", []byte(`"only copy"`), cache.PutOptions{})
 	succeed(t, err)
 	w.command("SADD", "cocache:{}n:set", "member")
+	o, in = options()
+	versions, err := store.NewVersioned(ctx, in, o)
+	w.closing(versions, err)
+	_, err = versions.DeleteIfNewer(ctx, "deleted", 6)
+	succeed(t, err)
 	before, err := in.Read(ctx, "value", l1.Ask{})
 	succeed(t, err)
 	return func() {
 		t.Helper()
 		if after, err := in.Read(ctx, "value", l1.Ask{}); err != nil || after.Content != before.Content {
 			t.Errorf("the store's entry is now %q, %v", after.Content, err)
+		}
+		err := versions.PutIfNewer(ctx, "deleted", []byte(`"late"`), 5, cache.PutOptions{})
+		if current, ok := errors.AsType[*cache.NotNewerError](err); !ok || current.Current != 6 {
+			t.Errorf("a put below the store's tombstone: %v", err)
 		}
 		if has, err := sets.Contains(ctx, "set", "member"); !has {
 			t.Errorf("the set has lost its member: %v", err)
@@ -117,7 +126,7 @@ func TestNoCacheOperationDamagesAStore(t *testing.T) {
 			t.Run(name+" "+string(codec), func(t *testing.T) {
 				bubble(t, func(w *world) {
 					defer w.storeOfTheSameName(codec)()
-					for _, key := range []string{"value", "set"} {
+					for _, key := range []string{"value", "set", "deleted"} {
 						err := op.run(w, key)
 						if refused := errors.As(err, new(*cache.InvalidError)); refused != op.refused || !refused && err != nil {
 							t.Errorf("%s: got %v", key, err)

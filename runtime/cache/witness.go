@@ -193,6 +193,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 	if l.value.Grace > 0 { // an input that expired during the load leaves the result its grace period (I26)
 		deps.TTL = max(deps.TTL, time.Millisecond)
 	}
+	l.shortened = deps.TTL < l.value.TTL
 	l.tags, l.value.TTL = tags, min(l.value.TTL, deps.TTL)
 	l.value.Body.Validity.Witnesses = entry.EncodeWitnesses(l.basis.witnesses)
 	l.localOnly = deps.Untracked != nil || deps.NotInL1 || deps.TTL < time.Millisecond

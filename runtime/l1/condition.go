@@ -174,7 +174,7 @@ func older(r script.Reply, err error) (current uint64, failure error) {
 // be stored; if the key is at that version or a later one, current is the key's.
 func (n *Namespace) DropIfNewer(ctx context.Context, key string, version uint64, remains Remains) (existed bool, current uint64, err error) {
 	r, err := n.writeVersion(ctx, script.DropIfNewer, key, version, fmt.Sprintf("%020d", version),
-		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL), writer(!remains.StoreValues))
+		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL), remains.writer())
 	if err == nil && r.Tag == script.TagDropped {
 		existed, err = yes(r, nil)
 		return existed, 0, err

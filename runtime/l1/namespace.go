@@ -211,14 +211,23 @@ func (n *Namespace) Put(ctx context.Context, key string, f Fill) error {
 type Remains struct {
 	StaleTTL     time.Duration // how long it may be shown on
 	TombstoneTTL time.Duration // how long its version counts
-	// StoreValues leaves the values of a store as they are. Every cache sets it.
+	// StoreValues leaves the values and tombstones of a store as they are. Every cache sets it.
 	StoreValues bool
+	// OfStore marks a tombstone as a store's. Every store sets it.
+	OfStore bool
+}
+
+func (r Remains) writer() string {
+	if r.StoreValues || r.OfStore {
+		return writer(r.OfStore)
+	}
+	return "any"
 }
 
 // Invalidate removes keys and tells every instance. It answers one error per key, nil
 // where it was done.
 func (n *Namespace) Invalidate(ctx context.Context, keys []string, r Remains) []error {
-	return n.invalidateWith(ctx, keys, script.Invalidate, milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL), writer(!r.StoreValues))
+	return n.invalidateWith(ctx, keys, script.Invalidate, milliseconds(r.StaleTTL), milliseconds(r.TombstoneTTL), r.writer())
 }
 
 // invalidateWith runs a script that takes any number of keys, with as few calls as Redis allows.

@@ -88,10 +88,13 @@ type prefixBump struct {
 	at     Time
 }
 
-// with returns the history after an invalidation, which replaces earlier ones of the same prefixes.
+// with returns the history after an invalidation of sorted prefixes, which replaces their earlier ones.
 func (h *prefixHistory) with(prefixes []invalidation.Prefix, at Time) *prefixHistory {
 	next := &prefixHistory{latest: at, forgotten: h.forgotten}
-	next.bumps = slices.DeleteFunc(slices.Clone(h.bumps), func(old prefixBump) bool { return slices.Contains(prefixes, old.prefix) })
+	next.bumps = slices.DeleteFunc(slices.Clone(h.bumps), func(old prefixBump) bool {
+		_, isRepeated := slices.BinarySearch(prefixes, old.prefix)
+		return isRepeated
+	})
 	for _, p := range prefixes {
 		next.bumps = append(next.bumps, prefixBump{p, at})
 	}

@@ -11,6 +11,7 @@ package stamp
 
 import (
 	"hash/maphash"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -140,6 +141,7 @@ func (t *Table) Outdate() { t.OutdatePrefixes([]string{string(invalidation.Every
 // The prefixes are in the form that frames have.
 func (t *Table) OutdatePrefixes(stored []string) {
 	prefixes := invalidation.ParsePrefixes(stored)
+	slices.Sort(prefixes)
 	t.raiseAll(tick(func(at Time) { t.prefixes.Store(t.prefixes.Load().with(prefixes, at)) }))
 }
 

@@ -8,8 +8,9 @@ package arch_test
 var tiers = []string{
 	// Foundations: they import nothing of the module.
 	"sdk/... examples/api internal/buffers internal/caller internal/cgroup internal/dryrun internal/httpfield internal/invalidation internal/keytemplate internal/keytext internal/machinecode internal/memshare internal/moduledir internal/outbound internal/pgconnect internal/rawsocket internal/redislua internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
-		"runtime/members runtime/notice runtime/stack runtime/stamp " +
+		"runtime/members runtime/notice runtime/stack " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
+	"runtime/stamp",
 
 	// The Redis transport: it knows no entries, leases or scripts.
 	"runtime/internal/redisconn runtime/internal/redisurl",

@@ -57,7 +57,7 @@ func (r *Rules) StaleTTL() time.Duration {
 
 // Remains returns what an invalidation leaves in L1.
 func (r *Rules) Remains() l1.Remains {
-	remains := l1.Remains{StaleTTL: r.StaleTTL(), StoreValues: !r.Policy.Type.Sole()}
+	remains := l1.Remains{StaleTTL: r.StaleTTL(), StoreValues: !r.Policy.Type.Sole(), OfStore: r.Policy.Type.Sole()}
 	if r.Policy.Type.Versioned() {
 		remains.TombstoneTTL = r.Policy.TombstoneTTL
 	}

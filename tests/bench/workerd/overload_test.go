@@ -27,8 +27,8 @@ const (
 	burstSize   = 64
 	overload    = 5
 	// A rate is that of the answers after its warm-up.
-	closedLoopWarmUp, closedLoopTime = time.Second, 5 * time.Second
-	overloadWarmUp, overloadTime     = 10 * time.Second, 25 * time.Second
+	closedLoopWarmUp, trialTime, closedLoopTime = time.Second, 4 * time.Second, 9 * time.Second
+	overloadWarmUp, overloadTime                = 10 * time.Second, 25 * time.Second
 )
 
 // answer is the outcome of one read of a new key.
@@ -81,6 +81,7 @@ func TestOverload(t *testing.T) {
 	page := fmt.Sprintf("# Loaders under overload\n\n`go test -C tests/bench ./workerd -v -run TestOverload -overload-results OVERLOAD.md` with %s on %d %s CPUs, "+
 		"which the instance shares with the clients, Redis and the origin.\nSettings are the defaults. Each load waits %v for 100 KB of JSON, and filters it. "+
 		"The burst is the instance's first work.\nThe best rate is that of 16, 32 or 64 clients that each read one new key after another. "+
+		"A trial chooses their number, and the rate is the mean of one run before the overload and one after it. "+
 		"Under overload, reads of new keys start at %d times that rate for %v, and those that end in the last %v count. "+
 		"A load counts only if reading its key again makes no request to the origin.\n\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, originDelay, overload, overloadTime, overloadTime-overloadWarmUp, &s.table)
@@ -95,16 +96,18 @@ func (r *readers) measure(table *harness.Table, side string) {
 	stored := r.countStored(r.await(time.Time{}, time.Hour))
 	table.Target(fmt.Sprintf("%s: of %d concurrent loads, answered and stored", side, burstSize), stored, "all", stored == burstSize)
 
-	best := max(r.closedLoop(16), r.closedLoop(32), r.closedLoop(64))
-	table.Reference(side+": best rate", fmt.Sprintf("%.0f loads/s", best))
-
-	began, interval := time.Now(), time.Duration(float64(time.Second)/(overload*best))
+	clients := r.bestConcurrency()
+	before := r.closedLoop(clients, closedLoopTime)
+	began, interval := time.Now(), time.Duration(float64(time.Second)/(overload*before))
 	for due := began; due.Sub(began) < overloadTime; due = due.Add(interval) {
 		time.Sleep(time.Until(due))
 		r.running.Go(r.readNewKey)
 	}
 	answers := r.await(began.Add(overloadWarmUp), overloadTime-overloadWarmUp)
-	ratio := float64(r.countStored(answers)) / (overloadTime - overloadWarmUp).Seconds() / best
+	rate := float64(r.countStored(answers)) / (overloadTime - overloadWarmUp).Seconds()
+	after := r.closedLoop(clients, closedLoopTime)
+	table.Reference(side+": best rate, before and after", fmt.Sprintf("%.0f and %.0f loads/s, with %d clients", before, after, clients))
+	ratio := rate / ((before + after) / 2)
 	table.Target(side+": rate under overload, relative to the best", fmt.Sprintf("%.2f ×", ratio), "≥ 0.8 ×", ratio >= 0.8)
 	var refusals harness.Latencies
 	failed := 0
@@ -122,16 +125,27 @@ func (r *readers) measure(table *harness.Table, side string) {
 	}
 }
 
-func (r *readers) closedLoop(clients int) (rate float64) {
+// bestConcurrency does not return its rate, because the highest of several short trials is too high on average.
+func (r *readers) bestConcurrency() (best int) {
+	highest := 0.0
+	for _, clients := range []int{16, 32, 64} {
+		if rate := r.closedLoop(clients, trialTime); rate > highest {
+			best, highest = clients, rate
+		}
+	}
+	return best
+}
+
+func (r *readers) closedLoop(clients int, length time.Duration) (rate float64) {
 	began := time.Now()
 	for range clients {
 		r.running.Go(func() {
-			for time.Since(began) < closedLoopTime {
+			for time.Since(began) < length {
 				r.readNewKey()
 			}
 		})
 	}
-	const counted = closedLoopTime - closedLoopWarmUp
+	counted := length - closedLoopWarmUp
 	return float64(r.countStored(r.await(began.Add(closedLoopWarmUp), counted))) / counted.Seconds()
 }
 
