@@ -177,7 +177,7 @@ func TestInternalEntriesAreNotKeys(t *testing.T) {
 		a.get(t, "stale")
 		succeed(t, a.Invalidate(t.Context(), "stale"))
 		in := a.stage.VersionedL1.(*l1.Namespace)
-		_, err := in.DeleteIfMatch(t.Context(), "tombstone", l1.Match{Absent: true}, entry.Token{})
+		_, _, err := in.DropIfNewer(t.Context(), "tombstone", 1, l1.Remains{TombstoneTTL: time.Minute})
 		succeed(t, err)
 		w.storeExpired("expired")
 		defer w.source.hold("lease")()

@@ -165,6 +165,9 @@ func (t *Tier) makeRoom(before int64) { t.member.MakeRoom(max(t.member.Bytes()-b
 func (t *Tier) Invalidate(key string) {
 	t.stamps.Bump(key)
 	t.entries.Delete(key)
+	if t.guards.NeedsRecheck() { // entries without hits must be checked before the history forgets their time
+		t.sweeper.schedule(0)
+	}
 }
 
 // Drop drops the key's copy if no invalidation came since noted: for a reader

@@ -413,3 +413,23 @@ func TestEmptyMarksDifferFromNone(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEntryWithoutHitsOutlastsTheHistoryOfBumps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tr := tier(t, Options{})
+		guard := stamp.NewGuard(stamp.Now())
+		guard.WatchTag(tr.stamps, "tag")
+		c := &Copy{Value: "v", Until: Never}
+		c.SetGuard(guard)
+		tr.Store("k", tr.stamps.Note("k"), c)
+		for i := range 600_000 {
+			tr.Invalidate(fmt.Sprint("other", i%100_000))
+			if i%50_000 == 0 {
+				time.Sleep(time.Second)
+			}
+		}
+		if tr.value("k") != "v" {
+			t.Error("unrelated invalidations have removed the entry")
+		}
+	})
+}

@@ -20,6 +20,8 @@ const (
 type Packer struct {
 	tables atomic.Pointer[[]*Table] // that its Guards watch
 	adding sync.Mutex
+
+	recheckedAt atomic.Uint64 // the Time of the last answer true from NeedsRecheck
 }
 
 // Pack returns "" for a nil Guard.
@@ -90,6 +92,13 @@ func (p *Packer) Recheck(packed string, checked *atomic.Uint32) bool {
 		checked.Store(uint32(min(now-start, math.MaxUint32)))
 	}
 	return start != 0 && worst != invalidated
+}
+
+// NeedsRecheck reports that Recheck should now be called for all Guards, because a quarter of the history has
+// been overwritten since it last did so. It reports false while there are no Guards.
+func (p *Packer) NeedsRecheck() bool {
+	last, now := p.recheckedAt.Load(), uint64(Now())
+	return now > last+historySize/4 && p.tables.Load() != nil && p.recheckedAt.CompareAndSwap(last, now)
 }
 
 // Unpack reverses Pack.

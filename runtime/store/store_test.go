@@ -329,8 +329,8 @@ func TestNothingRemainsOfWhatIsDeleted(t *testing.T) {
 		if existed, err := s.DeleteIfNewer(ctx, "k", 2); !existed || err != nil {
 			t.Fatal(existed, err)
 		}
-		r, err := in.Read(ctx, "k", l1.Ask{Lease: true, LeaseTTL: time.Second})
-		if err != nil || r.Kind != l1.Leased || r.Stale != nil {
+		r, err := in.Inspect(ctx, "k", 1<<10)
+		if err != nil || r.Entry.State != entry.Tombstone || r.Entry.StaleUntil != 0 || r.Entry.Payload != "" {
 			t.Errorf("redis holds %+v, %v", r, err)
 		}
 	})

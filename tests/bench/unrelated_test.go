@@ -38,11 +38,16 @@ type readerOfAll struct {
 func reportUnrelatedInvalidations(t *testing.T, w *bytes.Buffer) {
 	items := makeItems(unrelatedEntries, 100)
 	readers := []*readerOfAll{openReaderOfAll(t, items, 10), openReaderOfAll(t, items, 0)}
+	for range 3 { // a read is not kept if its key's stripe is bumped meanwhile
+		for _, r := range readers {
+			r.warm()
+		}
+	}
 	sides := []side{{"ten tags", target{}, readers[0].loop}, {"no tags", target{speed: 0.85}, readers[1].loop}}
 	r := row{name: unrelatedName, workers: 1}
 	r.report(w, sides, func(s side) sample {
 		runtime.GC()
-		return r.measure(t, s, *slice)
+		return r.measure(t, s, 5**slice) // long enough to read each entry several times
 	})
 	share := 100 * float64(readers[0].inMemory) / float64(readers[0].reads)
 	fmt.Fprintf(w, "With tags, %.3f %% of the reads came from memory. The target is 95 %%: %s.\n\n", share, verdictOf(share >= 95))
@@ -59,19 +64,17 @@ func openReaderOfAll(t *testing.T, items []item, tagsEach int) *readerOfAll {
 	r := &readerOfAll{instance: openCache(t, s, neverLoads, withTags, roomy), items: items}
 	writer := openCache(t, s, neverLoads, withTags, roomy)
 	for batch := range slices.Chunk(items, 500) {
-		puts, keys := make([]cache.Put, len(batch)), make([]string, len(batch))
+		puts := make([]cache.Put, len(batch))
 		for i, it := range batch {
 			tags := make([]string, tagsEach)
 			for n := range tags {
 				tags[n] = it.key + ":" + strconv.Itoa(n)
 			}
-			keys[i] = it.key
 			puts[i] = cache.Put{Key: it.key, Value: []byte(it.value), PutOptions: cache.PutOptions{Tags: cache.NewTags(tags...)}}
 		}
 		if err := cmp.Or(r.PutAll(background, puts)...); err != nil {
 			t.Fatal(err)
 		}
-		r.GetAll(background, keys)
 	}
 	ctx, stop := context.WithCancel(background)
 	var writing sync.WaitGroup
@@ -96,6 +99,16 @@ func invalidateUnrelated(ctx context.Context, t *testing.T, writer *instance) {
 				t.Errorf("invalidate: %+v", outcome)
 			}
 		}
+	}
+}
+
+func (r *readerOfAll) warm() {
+	for batch := range slices.Chunk(r.items, 500) {
+		keys := make([]string, len(batch))
+		for i, it := range batch {
+			keys[i] = it.key
+		}
+		r.GetAll(background, keys)
 	}
 }
 
