@@ -88,6 +88,8 @@ type Spec struct {
 	SQL  *sqlloader.Spec    // of the engine SQL, whose database must be in Databases
 	HTTP *httploader.Config // of the built-in http loader
 	H2C  bool               // its origin speaks HTTP/2 without TLS
+	// TokenOrigins are those from which it may get OAuth tokens, besides its origin.
+	TokenOrigins []string
 
 	Settings   map[string]string
 	Secrets    map[string]capability.FetchSecret // for its requests
@@ -138,11 +140,12 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if late := s.Late; late != nil {
 		s.Late = func(err error) { late(secrets.Error(err)) }
 	}
+	guestLog := s.Log.With("namespace", s.Namespace, "guest", true)
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: s.Origins, HandlerOrigin: s.Origin, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
-		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers,
+		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers, TokenOrigins: s.TokenOrigins, GuestLog: guestLog,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
@@ -158,7 +161,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	databases.PositionPerQuery = s.Namespaces != nil
 	granted := capability.Set{
 		Namespace: s.Namespace, Settings: s.Settings, Secrets: s.Exposed,
-		Log: s.Log.With("namespace", s.Namespace, "guest", true), Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
+		Log: guestLog, Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
 	}
 	if s.Stubs != nil {
 		granted.Databases = s.Stubs

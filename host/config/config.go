@@ -309,6 +309,8 @@ type Secret struct {
 	Expose  bool     // to the loader itself
 	Origins []string // that may be sent it; empty: all that the loader may reach
 	Params  []string // see capability.FetchSecret
+	// OAuth is set for an access token, which has no Value. The tag keeps the digests of definitions on disk valid.
+	OAuth *capability.OAuth `json:",omitempty"`
 }
 
 // LoaderLimits bound one call of a loader; 0 where its engine has no such limit.

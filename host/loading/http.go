@@ -14,6 +14,7 @@ var allNetworks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustP
 // completeHTTP adds the settings of an http loader to its Spec.
 func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 	l, p := ns.Loader, ns.Policy
+	s.TokenOrigins = l.AllowHTTP
 	s.Origins, s.H2C = []string{l.HTTP.Origin}, l.HTTP.H2C
 	if l.OriginGranted && len(s.Networks) == 0 {
 		s.Networks = allNetworks

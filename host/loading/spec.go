@@ -38,7 +38,8 @@ func Spec(ns config.Namespace) loaders.Spec {
 		s.Databases[i] = capability.Database{Name: d.Name, URL: d.URL, StandbyURL: d.StandbyURL, DatabaseLimits: capability.DatabaseLimits(d.Limits)}
 	}
 	for name, secret := range l.Secrets {
-		s.Secrets[name] = capability.FetchSecret{Value: secret.Value, Origins: secret.Origins, Params: secret.Params}
+		s.Secrets[name] = capability.FetchSecret{Value: secret.Value, Origins: secret.Origins, Params: secret.Params,
+			Exposed: secret.Expose, OAuth: secret.OAuth}
 		if secret.Expose {
 			s.Exposed[name] = secret.Value
 		}

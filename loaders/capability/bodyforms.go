@@ -76,6 +76,8 @@ func (f bodyForm) next(matched int32, c byte) int32 {
 type scan struct {
 	matched      int32 // how many bytes of the form the body ends with
 	read, hidden int64 // the bytes of the body so far, and up to the end of the last match
+
+	found func(start int) // is told of each match, by its offset in masked; may be nil
 }
 
 // overwrite continues the search with the bytes that have arrived. masked ends with a copy of them,
@@ -96,6 +98,9 @@ func (s *scan) overwrite(form bodyForm, arrived, masked []byte) {
 		inBody, end := s.read+int64(i)+1, len(masked)-len(arrived)+i+1
 		for j := max(end-int(min(int64(s.matched), inBody-s.hidden)), 0); j < end; j++ {
 			masked[j] = '*'
+		}
+		if s.found != nil {
+			s.found(end - len(form.text))
 		}
 		s.matched, s.hidden = form.borders[s.matched], inBody
 	}

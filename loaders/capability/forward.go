@@ -18,8 +18,8 @@ import (
 // and replaces req.URL. The address rules, TLS settings and egress proxy apply as in Do. Redirects
 // are not followed, the body is not read, and secrets are substituted only in FetchConfig.ForwardHeaders.
 func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
-	if f.forwarded != nil {
-		return f.forwardWith(ctx, f.forwarded, req, target)
+	if len(f.forwardTemplates) > 0 && len(f.origins) == 1 {
+		return f.forwardWithHeaders(ctx, req, target)
 	}
 	return f.forward(ctx, req, target)
 }
@@ -57,7 +57,7 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 		err = f.pool.proxy.refusal(resp.StatusCode)
 	}
 	if err != nil {
-		err = http1.KeepNotSent(err, fetchError(o, err))
+		err = http1.KeepNotSent(err, fetchError(o, f.advise(err, h)))
 		if !isAbandoned(ctx) {
 			f.counts.add(err)
 		}
@@ -118,7 +118,7 @@ const maxKeptBody = 64 << 10
 
 // keepSmallBody lets net/http repeat a request that an HTTP/2 server has dropped unprocessed.
 func keepSmallBody(req *http.Request) {
-	if req.Body == nil || req.ContentLength <= 0 || req.ContentLength > maxKeptBody || req.Header["Expect"] != nil {
+	if req.Body == nil || req.GetBody != nil || req.ContentLength <= 0 || req.ContentLength > maxKeptBody || req.Header["Expect"] != nil {
 		return
 	}
 	body, err := io.ReadAll(req.Body)

@@ -23,44 +23,57 @@ type forwardedHeaders struct {
 	header http.Header
 	mask   secretMask
 	forms  []bodyForm // of the secrets in a body
-	err    error      // why no request can be sent
 }
 
-// prepareHeaders returns nil without any. A tenant may store a secret later, so a missing one fails only requests.
-func (f *Fetcher) prepareHeaders(templates map[string]string) *forwardedHeaders {
-	if len(templates) == 0 || len(f.origins) != 1 {
-		return nil
-	}
-	h, own := &hop{origin: f.origins[0], header: http.Header{}}, new(forwardedHeaders)
-	for name, template := range templates {
-		h.header.Set(name, template)
-	}
-	if own.header, own.err = f.expand(h); own.err != nil {
-		return own
-	}
-	for _, template := range templates {
-		for _, m := range secretPattern.FindAllStringSubmatch(template, -1) {
-			s := f.secrets[m[1]]
-			if slices.ContainsFunc(own.mask, func(earlier secret) bool { return earlier.name == s.name }) {
-				continue
-			}
-			value := strings.TrimSpace(s.value) // as the origin receives it
-			if len(value) < minMaskLength {
-				own.err = fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
-			}
-			own.mask = append(own.mask, newSecret(s.name, value))
-			own.forms = append(own.forms, bodyForms(value)...)
+// headersToForward returns the same headers until they have an OAuth token that is replaced. A tenant may store
+// a secret later, so a missing one fails only requests.
+func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, error) {
+	if own := f.forwarded.Load(); own != nil {
+		if isCurrent, err := own.mask.hasCurrentTokens(ctx); isCurrent || err != nil {
+			return own, err
 		}
 	}
-	slices.SortFunc(own.mask, func(a, b secret) int { return len(b.value) - len(a.value) }) // one may contain another
-	return own
+	header, mask, err := f.expand(ctx, &hop{origin: f.origins[0], header: f.forwardTemplates})
+	if err != nil {
+		return nil, err
+	}
+	own := &forwardedHeaders{header: header, mask: mask}
+	for _, s := range mask {
+		if len(s.core()) < minMaskLength {
+			return nil, fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
+		}
+		own.forms = append(own.forms, s.forms()...)
+	}
+	f.forwarded.Store(own)
+	return own, nil
 }
 
-// forwardWith is Forward with headers to add.
-func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *http.Request, target string) (*http.Response, error) {
-	if own.err != nil {
-		return nil, http1.NotSent(own.err)
+// forwardWithHeaders is Forward with headers to add. After a 401, it repeats the request with a new OAuth token,
+// unless the body cannot be sent again.
+func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
+	if f.tokenClient != nil {
+		keepSmallBody(req)
 	}
+	for attempt := 1; ; attempt++ {
+		own, err := f.headersToForward(ctx)
+		if err != nil {
+			return nil, http1.NotSent(err)
+		}
+		resp, err := f.forwardWith(ctx, own, req, target)
+		if err != nil || resp.StatusCode != http.StatusUnauthorized || attempt > 1 || !own.mask.replaceTokens(ctx) {
+			return resp, err
+		}
+		req = req.Clone(ctx) // the transport may still be using it
+		if req.GetBody != nil {
+			req.Body, _ = req.GetBody() // from memory
+		} else if req.Body != nil && req.Body != http.NoBody {
+			return resp, nil
+		}
+		_ = resp.Body.Close()
+	}
+}
+
+func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *http.Request, target string) (*http.Response, error) {
 	header := make(http.Header, len(req.Header)+len(own.header)+1)
 	maps.Copy(header, req.Header)
 	maps.Copy(header, own.header)
@@ -97,9 +110,7 @@ func (own *forwardedHeaders) maskHeader(h http.Header) {
 		for i, value := range values {
 			values[i] = own.mask.text(value)
 		}
-		if slices.ContainsFunc(own.mask, func(s secret) bool {
-			return len(name) >= len(s.value) && strings.Contains(strings.ToLower(name), strings.ToLower(s.value))
-		}) {
+		if slices.ContainsFunc(own.mask, func(s secret) bool { return s.isInName(name) }) {
 			delete(h, name)
 		}
 	}

@@ -34,7 +34,7 @@ func FuzzRequest(f *testing.F) {
 		if err != nil {
 			return
 		}
-		mask, err := fetcher.expandParams(t.Context(), h)
+		mask, err := fetcher.Begin().expandParams(t.Context(), h)
 		if err != nil {
 			return
 		}

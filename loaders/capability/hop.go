@@ -8,10 +8,11 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
+	"github.com/cocache/cocache/internal/placeholder"
 	"github.com/cocache/cocache/loaders/internal/weburl"
 )
 
@@ -25,6 +26,9 @@ type hop struct {
 	body        []byte
 	secretBody  bool // body contains a secret
 
+	// See continueRedirect.
+	redirected, leftOrigin bool
+
 	own    ownHost
 	public *weburl.URL // the URL that the guest has asked for, if url differs from it
 }
@@ -36,10 +40,7 @@ var ownHeaders = map[string]bool{
 	"Host": true, "Content-Length": true, "Expect": true, "Http2-Settings": true,
 }
 
-var (
-	token         = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
-	secretPattern = regexp.MustCompile(`\{\{secret:([^{}]*)\}\}`)
-)
+var token = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 
 // firstHop checks a guest's request.
 func (f *Fetcher) firstHop(r FetchRequest, own ownHost) (*hop, error) {
@@ -51,8 +52,13 @@ func (f *Fetcher) firstHop(r FetchRequest, own ownHost) (*hop, error) {
 	if h.method, err = checkMethod(r.Method); err != nil {
 		return nil, err
 	}
-	h.header, err = h.checkHeader(r.Header)
-	return h, err
+	if h.header, err = h.checkHeader(r.Header); err != nil {
+		return nil, err
+	}
+	if len(r.Via) > 0 {
+		h.continueRedirect(r.Via)
+	}
+	return h, nil
 }
 
 // allowed parses a URL, relative to base unless that is nil, and returns a hop to
@@ -106,6 +112,10 @@ func (h *hop) checkHeader(in http.Header) (http.Header, error) {
 		if !token.MatchString(name) {
 			return nil, fmt.Errorf("fetch: %w: invalid header name %.40q", ErrBadRequest, name)
 		}
+		if key == "Te" && strings.EqualFold(strings.TrimSpace(strings.Join(values, ",")), "trailers") {
+			out[key] = []string{"trailers"}
+			continue
+		}
 		if ownHeaders[key] || strings.HasPrefix(key, "Proxy-") {
 			if err := h.checkOwnHeader(key, strings.TrimSpace(strings.Join(values, ", "))); err != nil {
 				return nil, err
@@ -144,6 +154,8 @@ func (h *hop) checkOwnHeader(name, value string) error {
 		if value != strconv.Itoa(len(h.body)) {
 			return fmt.Errorf("fetch: %w: the Content-Length header %.20q does not match the body's %d bytes", ErrBadRequest, value, len(h.body))
 		}
+	case name == "Te":
+		return fmt.Errorf("fetch: %w: the TE header may only be \"trailers\"", ErrBadRequest)
 	case name != "Connection" || lower != "keep-alive" && lower != "close":
 		return fmt.Errorf("fetch: %w: the %s header is set automatically; remove it", ErrBadRequest, name)
 	}
@@ -156,6 +168,9 @@ func (h *hop) request(header http.Header, proxied bool) *http.Request {
 	u := &url.URL{Scheme: h.origin.scheme, Host: h.url.Host(), RawQuery: h.query}
 	setPath(u, h.path, proxied)
 	req := &http.Request{Method: h.method, URL: u, Header: header, ContentLength: int64(len(h.body))}
+	if h.needsH2C() {
+		req.Proto = protoH2C
+	}
 	if len(h.body) > 0 {
 		req.Body = io.NopCloser(bytes.NewReader(h.body))
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(h.body)), nil }
@@ -206,84 +221,35 @@ func (f *Fetcher) nextHop(h *hop, status int, location string, mask secretMask) 
 	}
 	if next.origin != h.origin {
 		if next.secretBody || mask.text(location) != location {
-			return nil, fetchError(h.origin, fmt.Errorf("the redirect to %s would send a secret to another origin; request that origin directly", next.origin))
+			return nil, fetchError(h.origin, errSecretRedirected(next.origin))
 		}
-		next.dropCredentials()
+		delete(next.header, "Authorization")
+		delete(next.header, "Cookie")
+		next.dropSecrets()
 	}
 	return next, nil
 }
 
-func (h *hop) dropCredentials() {
-	for name, values := range h.header {
-		if name == "Authorization" || name == "Cookie" || secretPattern.MatchString(strings.Join(values, "\n")) {
-			delete(h.header, name)
-		}
+// continueRedirect applies the rules of nextHop to a redirect that the guest follows itself. via are the
+// earlier URLs. The guest's client decides about its own credentials.
+func (h *hop) continueRedirect(via []string) {
+	h.redirected = true
+	if placeholder.Names(h.header.Get("Referer")) != nil { // an origin may have chosen that URL
+		delete(h.header, "Referer")
 	}
-}
-
-// secret is a FetchSecret that was checked.
-type secret struct {
-	name, value string
-	params      []string
-	echo        func() func(string) string // see echoReplacer
-	only        origins                    // nil: every allowed one
-}
-
-func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
-	out := make(map[string]secret, len(in))
-	for name, s := range in {
-		only, err := parseOrigins(s.Origins)
+	h.leftOrigin = slices.ContainsFunc(via, func(text string) bool {
+		u, err := weburl.Parse(text, nil)
 		if err != nil {
-			return nil, fmt.Errorf("read loader.secrets.%s.origins: %w", name, err)
+			return true
 		}
-		checked := newSecret(name, s.Value)
-		checked.only, checked.params = only, s.Params
-		out[name] = checked
+		o, _ := originOf(u)
+		return o != h.origin
+	})
+	if h.leftOrigin {
+		h.dropSecrets()
 	}
-	return out, nil
 }
 
-func newSecret(name, value string) secret {
-	return secret{name: name, value: value, echo: sync.OnceValue(func() func(string) string { return echoReplacer(value, "{{secret:"+name+"}}") })}
-}
-
-// expand is the header to send, secrets filled in.
-func (f *Fetcher) expand(h *hop) (http.Header, error) {
-	out := make(http.Header, len(h.header)+1)
-	var refused error
-	for name, values := range h.header {
-		for _, v := range values {
-			if !strings.Contains(v, "{{") {
-				out[name] = append(out[name], v)
-				continue
-			}
-			v = secretPattern.ReplaceAllStringFunc(v, func(m string) string {
-				s, err := f.secretFor(h, secretPattern.FindStringSubmatch(m)[1])
-				if err != nil {
-					refused = err
-				} else if !isHeaderValue(s.value) {
-					refused = fmt.Errorf("fetch %s: %w: secret %s contains a control character and cannot be sent in a header", h.origin, ErrBadRequest, s.name)
-				}
-				return s.value
-			})
-			out[name] = append(out[name], v)
-		}
-	}
-	return out, refused
-}
-
-// secretFor is a secret if the hop's origin may have it.
-func (f *Fetcher) secretFor(h *hop, name string) (secret, error) {
-	s, ok := f.secrets[name]
-	if !ok {
-		denied := &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
-		if f.underPlan {
-			denied.remedy = "the tenant has no such secret; store it, as a single line, with cocache-run secret put"
-		}
-		return secret{}, denied
-	}
-	if s.only != nil && !s.only.match(h.origin) {
-		return secret{}, &deniedError{what: "secret " + name + " for " + h.origin.String(), setting: "loader.secrets." + name + ".origins"}
-	}
-	return s, nil
+func errSecretRedirected(to origin) error {
+	return fmt.Errorf("the redirect to %s would send a secret to another origin; request that origin directly", to)
 }

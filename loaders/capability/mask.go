@@ -4,15 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // minMaskLength is the length below which a secret is recognized only as a whole
 // parameter value, because it would also match unrelated text.
 const minMaskLength = 6
 
-// secretMask lists the secrets in a request's parameters. Origins routinely repeat
-// those in Location and Link headers, where the guest must see the placeholder.
+// secretMask lists secrets that were sent, the longest first. Origins routinely repeat
+// them in Location and Link headers, where the guest must see the placeholder.
 type secretMask []secret
 
 // echoPattern matches value with any of its characters percent-encoded, also
@@ -67,25 +69,45 @@ func echoReplacer(value, placeholder string) func(text string) string {
 	}
 }
 
-func (m secretMask) text(s string) string {
-	for _, secret := range m {
-		if secret.value != "" && len(s) >= len(secret.value) {
-			s = secret.echo()(s)
-		}
+// with returns the mask with s. It leaves m unchanged, so that other requests may be using it.
+func (m secretMask) with(s secret) secretMask {
+	if slices.ContainsFunc(m, func(other secret) bool { return other.name == s.name && other.value == s.value }) {
+		return m
 	}
-	return s
+	m = append(slices.Clip(m), s)
+	slices.SortFunc(m, func(a, b secret) int { return len(b.value) - len(a.value) }) // one may contain another
+	return m
 }
 
-func (m secretMask) response(r *FetchResponse) {
-	if len(m) == 0 {
-		return
+// hidden returns the secrets that are masked wherever they occur.
+func (m secretMask) hidden() secretMask {
+	return slices.DeleteFunc(slices.Clone(m), func(s secret) bool { return !s.isHidden() })
+}
+
+func (s secret) isHidden() bool { return !s.exposed && len(s.core()) >= minMaskLength }
+
+// isInName reports whether the name of a header gives the secret away. Names have no placeholders.
+func (s secret) isInName(name string) bool {
+	return len(name) >= len(s.core()) && len(s.core()) >= minMaskLength && strings.Contains(strings.ToLower(name), strings.ToLower(s.core()))
+}
+
+// hide replaces the secret with its placeholder.
+func (s secret) hide(text string) string {
+	core := s.core()
+	if core == "" || len(text) < len(core) {
+		return text
 	}
-	r.URL, r.StatusText = m.text(r.URL), m.text(r.StatusText)
-	for _, values := range r.Header {
-		for i, v := range values {
-			values[i] = m.text(v)
-		}
+	if utf8.ValidString(core) && !strings.ContainsAny(text, "%+") && !strings.Contains(text, core[:min(len(core), endLength)]) {
+		return text // the pattern is slow, and most texts have no escapes
 	}
+	return s.echo()(text)
+}
+
+func (m secretMask) text(text string) string {
+	for _, s := range m {
+		text = s.hide(text)
+	}
+	return text
 }
 
 // error masks err, which may quote a malformed response.

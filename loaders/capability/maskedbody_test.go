@@ -10,6 +10,8 @@ import (
 	"testing/iotest"
 )
 
+func newSecret(value string) secret { return secret{name: "s"}.withValue(value) }
+
 func maskBody(secret string, from io.Reader) (string, error) {
 	got, err := io.ReadAll(&maskedBody{own: &forwardedHeaders{forms: bodyForms(secret)}, resp: new(http.Response), from: from})
 	return string(got), err
@@ -41,7 +43,7 @@ func TestMaskingIsLinear(t *testing.T) {
 		t.Errorf("the body became %.20q, %v", got, err)
 	}
 	secret = secret[:1<<17]
-	if got := (secretMask{newSecret("s", secret)}).text("<" + secret + ">"); got != "<{{secret:s}}>" {
+	if got := (secretMask{newSecret(secret)}).text("<" + secret + ">"); got != "<{{secret:s}}>" {
 		t.Errorf("the header became %.20q", got)
 	}
 }
@@ -49,9 +51,9 @@ func TestMaskingIsLinear(t *testing.T) {
 func TestLongSecretIsMaskedInHeaders(t *testing.T) {
 	var secret string
 	for i := range 100 {
-		secret += strconv.Itoa(i) + "/é "
+		secret += strconv.Itoa(i) + " /é"
 	}
-	mask, similar := secretMask{newSecret("s", secret)}, secret[:len(secret)-1]+"!"
+	mask, similar := secretMask{newSecret(secret)}, secret[:len(secret)-1]+"!"
 	for _, echo := range []string{secret, url.QueryEscape(secret), url.QueryEscape(url.PathEscape(secret))} {
 		if got := mask.text("<%25" + echo + ">, <" + echo + ">, " + similar); got != "<%25{{secret:s}}>, <{{secret:s}}>, "+similar {
 			t.Errorf("got %s", got)
@@ -64,10 +66,10 @@ func TestRepeatedPlaceholderIsMaskedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &Fetcher{origins: allowed, secrets: map[string]secret{"s": newSecret("s", "secret")}}
-	own := f.prepareHeaders(map[string]string{"A": "{{secret:s}}{{secret:s}}", "B": "{{secret:s}}"})
-	if own.err != nil || len(own.mask) != 1 || len(own.forms) != 1 {
-		t.Errorf("got %d masks and %d forms, %v", len(own.mask), len(own.forms), own.err)
+	f := &Fetcher{origins: allowed, secrets: map[string]secret{"s": newSecret("secret")}}
+	f.forwardTemplates = http.Header{"A": {"{{secret:s}}{{secret:s}}"}, "B": {"{{secret:s}}"}}
+	if own, err := f.headersToForward(t.Context()); err != nil || len(own.mask) != 1 || len(own.forms) != 1 {
+		t.Errorf("got %+v, %v", own, err)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/cocache/cocache/internal/placeholder"
 )
 
 var formStart = regexp.MustCompile(`^[\w.%\[\]-]+=`)
@@ -21,13 +23,16 @@ type untrustedKey struct{}
 // WithKey tells the requests of a load which key is being loaded. Readers choose
 // keys and loaders copy them into parameters, so a key that contains a secret
 // placeholder could make an origin echo the secret. Such a load may use a secret
-// only in headers and in parameters that FetchSecret.Params names.
+// only in parameters that FetchSecret.Params names, and in headers other than Basic credentials.
 func WithKey(ctx context.Context, key string) context.Context {
-	if strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), "")) {
+	isWritten := strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), ""))
+	if isWritten || placeholder.OccursInBase64(key) {
 		return context.WithValue(ctx, untrustedKey{}, true)
 	}
 	return ctx
 }
+
+func hasUntrustedKey(ctx context.Context) bool { return ctx.Value(untrustedKey{}) != nil }
 
 // maxPlaceholders bounds how much substitution can enlarge a request.
 const maxPlaceholders = 32
@@ -42,28 +47,45 @@ type expansion struct {
 	mask  secretMask
 }
 
-// expandParams substitutes secrets in the query and form body of a guest's request.
-// It is not applied to redirects: an origin must not be able to ask for a secret.
-func (f *Fetcher) expandParams(ctx context.Context, h *hop) (_ secretMask, err error) {
-	e := expansion{fetcher: f, hop: h, untrustedKey: ctx.Value(untrustedKey{}) != nil}
-	if strings.Contains(h.query, "secret") {
+// expandParams substitutes secrets in the query and form body of a guest's request, and returns them.
+// A redirect's URL gets only those that were masked in it: an origin must not be able to ask for a secret.
+func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ secretMask, err error) {
+	e := expansion{fetcher: b.f, hop: h, untrustedKey: hasUntrustedKey(ctx)}
+	if h.path, err = b.echoes.restore(h.path, e.restored(url.PathEscape)); err != nil {
+		return nil, err
+	}
+	if h.query, err = b.echoes.restore(h.query, e.restored(queryEscape)); err != nil {
+		return nil, err
+	}
+	if strings.Contains(h.query, "secret") && !h.redirected {
 		if h.query, err = e.form(h.query); err != nil {
 			return nil, err
 		}
 	}
-	f.warnUnexpanded(h.path)
-	if !bytes.Contains(h.body, []byte("secret")) {
-		return e.mask, nil
-	}
-	if !h.hasFormBody() {
-		f.warnUnexpanded(string(h.body))
+	if !bytes.Contains(h.body, []byte("secret")) || !h.hasFormBody() {
 		return e.mask, nil
 	}
 	inQuery := e.count
 	body, err := e.form(string(h.body))
 	h.body, h.secretBody = []byte(body), e.count > inQuery
+	if h.secretBody && h.leftOrigin {
+		return nil, &NetworkError{errSecretRedirected(h.origin)}
+	}
 	return e.mask, err
 }
+
+// restored returns the function for echoes.restore. The origin has chosen the place, so params do not apply.
+func (e *expansion) restored(escape func(string) string) func(secret) (string, error) {
+	return func(s secret) (string, error) {
+		if e.hop.leftOrigin {
+			return "", &NetworkError{errSecretRedirected(e.hop.origin)}
+		}
+		e.mask = e.mask.with(s)
+		return escape(s.core()), s.checkOrigin(e.hop.origin)
+	}
+}
+
+func queryEscape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
 // hasFormBody also accepts name=value text with fetch's default content type.
 func (h *hop) hasFormBody() bool {
@@ -91,7 +113,7 @@ func (e *expansion) form(form string) (string, error) {
 			// Encoding the whole value keeps adjacent text, such as a stray %, from
 			// turning the secret into something that secretMask would miss.
 			if e.count > before {
-				pair = name + "=" + strings.ReplaceAll(url.QueryEscape(expanded), "+", "%20")
+				pair = name + "=" + queryEscape(expanded)
 			}
 		}
 		out.WriteByte('&')
@@ -126,7 +148,7 @@ func (e *expansion) replacement(param, name string) (string, error) {
 	case param != "*" && slices.Contains(s.params, param):
 		// The configuration names the parameter, so the key does not matter.
 	case s.params != nil && !slices.Contains(s.params, "*"), e.untrustedKey && !exists:
-		return "{{secret:" + name + "}}", nil
+		return placeholder.For(name), nil
 	case e.untrustedKey:
 		return "", &deniedError{what: "secret " + name + " in a parameter while loading a key that contains a secret placeholder",
 			setting: "loader.secrets." + name + ".params"}
@@ -134,10 +156,11 @@ func (e *expansion) replacement(param, name string) (string, error) {
 	if _, err := e.fetcher.secretFor(e.hop, name); err != nil {
 		return "", err
 	}
-	e.count++
-	if !slices.ContainsFunc(e.mask, func(used secret) bool { return used.name == name }) {
-		e.mask = append(e.mask, s)
+	if s.tokens != nil {
+		return "", fmt.Errorf("fetch %s: %w: secret %s is an OAuth token, which can be sent only in a header", e.hop.origin, ErrBadRequest, name)
 	}
+	e.count++
+	e.mask = e.mask.with(s)
 	return s.value, nil
 }
 
@@ -147,12 +170,4 @@ func unescape(s string) string {
 		return decoded
 	}
 	return s
-}
-
-func (f *Fetcher) warnUnexpanded(text string) {
-	if strings.Contains(text, "{{secret:") || strings.Contains(text, "%7B%7Bsecret:") {
-		f.warnOnce.Do(func() {
-			f.log.Warn("a {{secret:name}} placeholder was sent unchanged: secrets are substituted only in header values, query values and form bodies")
-		})
-	}
 }

@@ -13,7 +13,7 @@ import (
 const encodedSecret = "hunter2%20%26%3D%2B%2F%C3%A4"
 
 var paramSecrets = map[string]FetchSecret{
-	"k":      {Value: "hunter2 &=+/ä"},
+	"k":      {Value: "hunter2 &=+/ä", Exposed: true},
 	"pin":    {Value: "127"},
 	"named":  {Value: "n", Params: []string{"api_key"}},
 	"header": {Value: "h", Params: []string{}},

@@ -70,6 +70,7 @@ type generation struct {
 	http2               sync.Map        // set of hosts that use HTTP/2, which tells whether a request was processed
 	http1               *http.Transport // like shortLived, but never uses HTTP/2; see needsHTTP1
 	grpc                *http.Transport // like regular, but sends no pings: a gRPC server disconnects after a few
+	cleartextGRPC       *http.Transport // like grpc, but without TLS
 	simple              *http1.Client   // replaces regular for the requests that it can send
 }
 
@@ -108,6 +109,9 @@ func (p *pool) acquire() *generation {
 	g.http1.Protocols.SetHTTP1(true)
 	g.grpc = p.newTransport(config, idleTimeout)
 	g.grpc.HTTP2 = nil
+	g.cleartextGRPC = p.newTransport(config, idleTimeout)
+	g.cleartextGRPC.HTTP2, g.cleartextGRPC.Protocols = nil, new(http.Protocols)
+	g.cleartextGRPC.Protocols.SetUnencryptedHTTP2(true)
 	g.simple = &http1.Client{Dial: g.regular.DialContext, MaxIdle: maxIdleConns, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes}
 	p.current = g
 	p.mu.Unlock()
@@ -118,6 +122,9 @@ func (p *pool) acquire() *generation {
 func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) (*http.Response, error) {
 	if p.stub != nil {
 		return p.stub.RoundTrip(req.WithContext(ctx))
+	}
+	if p.tls != nil && p.tls.unusable != nil && req.URL.Scheme == "https" {
+		return nil, http1.NotSent(p.tls.unusable)
 	}
 	start := time.Now()
 	resp, reused, err := p.send(ctx, g, req)
@@ -141,6 +148,8 @@ func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*htt
 	}})
 	transport := g.transportFor(req)
 	switch {
+	case req.Proto == protoH2C:
+		transport = g.cleartextGRPC
 	case p.needsHTTP1(req):
 		transport = g.http1
 	case httpfield.IsGRPC(req.Header) && (p.h2c || req.URL.Scheme == "https"):
@@ -238,4 +247,5 @@ func (g *generation) closeIdle() {
 	g.shortLived.CloseIdleConnections()
 	g.http1.CloseIdleConnections()
 	g.grpc.CloseIdleConnections()
+	g.cleartextGRPC.CloseIdleConnections()
 }

@@ -35,6 +35,7 @@ type proxy struct {
 	remoteDNS bool
 	resolver  *net.Resolver
 	check     func(netip.Addr) error
+	underPlan bool // see FetchConfig.UnderPlan
 }
 
 // CheckProxy validates a value for FetchProxy.URL.
@@ -111,7 +112,15 @@ func (p *proxy) configure(t *http.Transport) {
 }
 
 func (p *proxy) refusal(status int) error {
-	return fmt.Errorf("proxy %s refused the request with %d %s; check loader.fetch.proxy", p.url.Host, status, http.StatusText(status))
+	return fmt.Errorf("proxy %s refused the request with %d %s; %scheck loader.fetch.proxy", p.url.Host, status, http.StatusText(status), p.owner())
+}
+
+// owner precedes advice on the proxy's settings, which a tenant cannot change.
+func (p *proxy) owner() string {
+	if p.underPlan {
+		return "ask the operator to "
+	}
+	return ""
 }
 
 // checkHost requires every address of host to be allowed, since the proxy may pick any.
@@ -124,7 +133,7 @@ func (p *proxy) checkHost(ctx context.Context, host string) error {
 	}
 	addrs, err := p.resolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return fmt.Errorf("%w; set loader.fetch.proxy.remote-dns if only the proxy can resolve this name", err)
+		return fmt.Errorf("%w; %sset loader.fetch.proxy.remote-dns if only the proxy can resolve this name", err, p.owner())
 	}
 	for _, addr := range addrs {
 		if err := p.check(addr); err != nil {

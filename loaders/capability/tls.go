@@ -1,6 +1,7 @@
 package capability
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -24,6 +25,8 @@ type FetchTLS struct {
 	CAFile string
 	// CertFile and KeyFile hold the client certificate. Set both or neither.
 	CertFile, KeyFile string
+	// Secrets adds authorities, or replaces the client certificate.
+	Secrets TLSSecrets
 }
 
 // tlsFiles keeps a TLS configuration up to date with its files.
@@ -32,21 +35,27 @@ type tlsFiles struct {
 	log    *slog.Logger
 	config atomic.Pointer[tls.Config]
 
+	fromSecrets tlsIdentity
+	unusable    error // why the secrets allow no connection
+
 	mu        sync.Mutex
 	checked   time.Time // guarded by mu
 	contents  [3]string // guarded by mu; the source of config
 	lastError string    // guarded by mu
 }
 
-// openTLSFiles returns nil if no file is configured.
-func openTLSFiles(paths FetchTLS, log *slog.Logger) (*tlsFiles, error) {
+// openTLSFiles returns nil if nothing is configured. A tenant may store a secret later, so a missing or
+// invalid one fails only requests.
+func openTLSFiles(c FetchConfig) (*tlsFiles, error) {
+	paths := c.TLS
 	if paths == (FetchTLS{}) {
 		return nil, nil
 	}
 	if (paths.CertFile == "") != (paths.KeyFile == "") {
 		return nil, errors.New("cert-file and key-file must be set together")
 	}
-	f := &tlsFiles{paths: paths, log: log}
+	f := &tlsFiles{paths: paths, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))}
+	f.fromSecrets, f.unusable = paths.Secrets.open(c.Secrets)
 	return f, f.load()
 }
 
@@ -105,17 +114,22 @@ func (f *tlsFiles) load() error {
 
 func (f *tlsFiles) parse(ca, cert, key []byte) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if f.paths.CAFile != "" {
+	if f.paths.CAFile != "" || f.fromSecrets.authorities != nil {
 		roots, err := x509.SystemCertPool()
 		if err != nil { // the private CA is usable without system roots
 			roots = x509.NewCertPool()
 		}
-		if !roots.AppendCertsFromPEM(ca) {
+		for _, authority := range f.fromSecrets.authorities {
+			roots.AddCert(authority)
+		}
+		if f.paths.CAFile != "" && !roots.AppendCertsFromPEM(ca) {
 			return nil, fmt.Errorf("ca-file %s contains no PEM certificate", f.paths.CAFile)
 		}
 		config.RootCAs = roots
 	}
-	if f.paths.CertFile != "" {
+	if f.paths.Secrets.Cert != "" {
+		config.Certificates = f.fromSecrets.certificates
+	} else if f.paths.CertFile != "" {
 		pair, err := tls.X509KeyPair(cert, key)
 		if err != nil {
 			return nil, fmt.Errorf("cert-file %s and key-file %s: %w", f.paths.CertFile, f.paths.KeyFile, err)

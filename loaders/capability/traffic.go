@@ -56,5 +56,6 @@ func (f *Fetcher) Traffic() (sent, received uint64) {
 	if f == nil || f.pool == nil {
 		return 0, 0
 	}
-	return f.pool.traffic.sent.Load(), f.pool.traffic.received.Load()
+	sent, received = f.tokenClient.Traffic()
+	return sent + f.pool.traffic.sent.Load(), received + f.pool.traffic.received.Load()
 }

@@ -87,6 +87,8 @@ export type Response = {
   readonly ok: boolean
   readonly url: string
   readonly headers: { get(name: string): string | null; has(name: string): boolean; entries(): [string, string][] }
+  /** The trailers, such as grpc-status, if the response has any. */
+  readonly trailers?: { get(name: string): string | null; has(name: string): boolean }
   text(): Promise<string>
   json(): Promise<Json>
   bytes(): Promise<Uint8Array>

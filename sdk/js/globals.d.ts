@@ -237,6 +237,8 @@ interface Response extends Body {
   readonly url: string
   readonly redirected: boolean
   readonly type: "basic" | "default" | "error"
+  /** The trailers of a fetched response, such as grpc-status, if it has any. This member is not standard. */
+  readonly trailers?: Headers
   clone(): Response
 }
 

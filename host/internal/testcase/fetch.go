@@ -9,10 +9,12 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/wait"
 )
 
 // fetchStub answers an HTTP request.
@@ -25,6 +27,8 @@ type fetchStub struct {
 	status          int
 	responseHeaders map[string]string
 	responseBody    content
+	trailers        map[string]string
+	delay           time.Duration
 }
 
 func (f *fetchStub) value() field.Value {
@@ -36,6 +40,8 @@ func (f *fetchStub) value() field.Value {
 		field.Field{Name: "response", Value: field.Nested(append(f.responseBody.fields("json"),
 			field.Field{Name: "status", Value: field.Count(&f.status, http.StatusOK)},
 			field.Field{Name: "headers", Value: field.Settings(&f.responseHeaders)},
+			field.Field{Name: "trailers", Value: field.Settings(&f.trailers)},
+			field.Field{Name: "delay", Doc: "how long the response takes, to test a timeout", Value: field.Unless(&f.delay, field.Time(&f.delay))},
 		)).Then(func(r *field.Reader, n *document.Node) {
 			if f.status > 599 {
 				r.Fail(n.Get("status"), "must be at most 599")
@@ -85,7 +91,13 @@ func (s *Stubs) RoundTrip(request *http.Request) (*http.Response, error) {
 	if f.failure != "" {
 		return nil, errors.New(f.failure)
 	}
-	header := http.Header{}
+	if f.delay > 0 && !wait.Sleep(request.Context(), f.delay) {
+		return nil, request.Context().Err()
+	}
+	header, trailer := http.Header{}, http.Header{}
+	for name, value := range f.trailers {
+		trailer.Set(name, value)
+	}
 	if f.responseBody.isJSON {
 		header.Set("Content-Type", "application/json")
 	}
@@ -94,5 +106,5 @@ func (s *Stubs) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	data := f.responseBody.data
 	return &http.Response{Request: request, StatusCode: f.status, Status: fmt.Sprintf("%d %s", f.status, http.StatusText(f.status)),
-		Header: header, ContentLength: int64(len(data)), Body: io.NopCloser(strings.NewReader(data))}, nil
+		Header: header, Trailer: trailer, ContentLength: int64(len(data)), Body: io.NopCloser(strings.NewReader(data))}, nil
 }

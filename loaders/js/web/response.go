@@ -50,6 +50,9 @@ func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromCo
 	r.put(o, "statusText", resp.StatusText)
 	r.put(o, "redirected", resp.Redirected)
 	r.put(o, "type", "basic")
+	if resp.Trailer != nil {
+		r.put(o, "trailers", r.newHeaders(resp.Trailer, fromContext))
+	}
 	prototype := r.rt.NewDynamicObject(body)
 	r.must(prototype.SetPrototype(r.lazyPrototype("response")))
 	r.must(o.DefineDataPropertySymbol(fetchedKey, prototype, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))

@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/placeholder"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -43,7 +44,7 @@ func (x *exchange) loaderHeaders() ([]string, map[string]string, *problem.Proble
 			separator = "; "
 		}
 		value := strings.Join(values, separator)
-		if strings.Contains(value, "{{secret:") { // a loader that copies it into a request would send its own secret
+		if strings.Contains(value, "{{secret:") || placeholder.OccursInBase64(value) { // a loader that copies it into a request would send its own secret
 			return nil, nil, problem.InvalidRequest("the header " + name + " must not contain a secret placeholder")
 		}
 		headers[names[i]] = value

@@ -316,6 +316,9 @@ func (m *Reply) code(c *coder) {
 	c.text(&m.Response.URL)
 	c.header(&m.Response.Header)
 	c.bytes(&m.Response.Body)
+	if c.header(&m.Response.Trailer); len(m.Response.Trailer) == 0 {
+		m.Response.Trailer = nil
+	}
 	c.flag(&m.Held)
 	c.text(&m.Read.Value)
 	c.text(&m.Read.Codec)

@@ -1,0 +1,241 @@
+package capability
+
+// This file takes a guest's request through its redirects.
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/loaders/internal/httpresult"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
+)
+
+// errRedirect: the guest asked for redirects to be errors, and met one.
+var errRedirect = errors.New(`the response is a redirect and the redirect mode is "error"`)
+
+// Redirect says what to do with an answer that points elsewhere.
+type Redirect uint8
+
+const (
+	// Follow goes there, when that origin is allowed.
+	Follow Redirect = iota
+	// Manual hands out the redirecting answer.
+	Manual
+	// Refuse makes it an error.
+	Refuse
+)
+
+// FetchRequest is one request of a guest.
+type FetchRequest struct {
+	// Method is GET when empty.
+	Method string
+	// URL is absolute, http or https, without user information.
+	URL      string
+	Header   http.Header
+	Body     []byte
+	Redirect Redirect
+	// Timeout, if positive, limits the whole request, with its redirects and the response's body.
+	Timeout time.Duration
+	// Via lists the earlier URLs, if the guest is following a redirect itself. The request then
+	// gets no secret that it would not get with Follow.
+	Via []string
+}
+
+// FetchResponse is a whole response.
+type FetchResponse struct {
+	Status int
+	// URL is the one that answered, after redirects.
+	URL    string
+	Header http.Header
+	Body   []byte
+	// Trailer is nil without trailers. It always has the status of a gRPC call.
+	Trailer http.Header
+	// StatusText is the reason phrase of the status line.
+	StatusText string
+	// Redirected reports whether at least one redirect was followed.
+	Redirected bool
+	// Held replaces Body in a JS worker, if the service has kept the body.
+	Held *httpresult.Held
+}
+
+// NetworkError is a request that produced no usable response: the connection,
+// TLS handshake or body decoding failed, or a redirect could not be followed.
+type NetworkError struct{ Err error }
+
+func (e *NetworkError) Error() string { return e.Err.Error() }
+func (e *NetworkError) Unwrap() error { return e.Err }
+
+type timeoutError time.Duration
+
+func (e timeoutError) Error() string {
+	return "fetch: no complete response within the request's timeout of " + units.DurationText(time.Duration(e))
+}
+
+func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
+
+// Do performs a request. It fails with ErrDenied when the configuration does
+// not allow it, with ErrBadRequest when it is none, with a *loader.Error of
+// kind Limited when a limit is hit, and else with a *NetworkError. That wraps
+// context.DeadlineExceeded after the request's own Timeout.
+func (b *FetchBudget) Do(ctx context.Context, r FetchRequest) (FetchResponse, error) {
+	if b.f == nil {
+		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
+	}
+	limited := ctx
+	if r.Timeout > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, r.Timeout)
+		defer cancel()
+	}
+	resp, err := b.do(limited, r)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		err = &NetworkError{timeoutError(r.Timeout)}
+	}
+	b.f.counts.add(err)
+	return resp, err
+}
+
+func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, error) {
+	if b.f.pool == nil {
+		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
+	}
+	h, mask, err := b.prepare(ctx, r)
+	if err != nil {
+		return FetchResponse{}, err
+	}
+	for n := 0; ; n++ {
+		if err := b.takeRequest(); err != nil {
+			return FetchResponse{}, err
+		}
+		resp, next, err := b.send(ctx, h, r.Redirect, mask)
+		if err != nil || next == nil {
+			resp.Redirected = n > 0
+			h.hideOrigin(&resp)
+			b.hideSecrets(ctx, &resp)
+			return resp, err
+		}
+		if n == maxRedirects {
+			return FetchResponse{}, fetchError(h.origin, fmt.Errorf("redirected more than %d times", maxRedirects))
+		}
+		h = next
+	}
+}
+
+// prepare handles one request of a load at a time. Parsing cannot be canceled, so
+// many large requests at once would occupy every core beyond the load's deadline.
+func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secretMask, error) {
+	b.preparing.Lock()
+	defer b.preparing.Unlock()
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
+	h, err := b.f.firstHop(r, b.f.ownHostOf(caller.RequestOf(ctx)))
+	if err != nil {
+		return nil, nil, err
+	}
+	mask, err := b.expandParams(ctx, h)
+	b.echoes.note(mask)
+	return h, mask, err
+}
+
+// send fills in the secrets of one hop's headers, and makes the round trip. After a 401, it does that once more
+// if there is a new OAuth token. mask has the secrets in the request's parameters.
+func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secretMask) (FetchResponse, *hop, error) {
+	for attempt := 1; ; attempt++ {
+		header, sent, err := b.f.expand(ctx, h)
+		if err != nil {
+			return FetchResponse{}, nil, err
+		}
+		b.echoes.note(sent.hidden())
+		if len(b.echoes.mask()) > 0 {
+			delete(header, "Grpc-Accept-Encoding") // a secret could not be recognized in a compressed message
+		}
+		b.f.warnUnexpanded(ctx, h, header)
+		resp, next, err := b.roundTrip(ctx, h, header, mode, mask)
+		if resp.Status != http.StatusUnauthorized || attempt > 1 || !sent.replaceTokens(ctx) {
+			return resp, next, err
+		}
+	}
+}
+
+// roundTrip sends one hop and answers either a response or the hop to follow.
+func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header, mode Redirect, mask secretMask) (_ FetchResponse, _ *hop, err error) {
+	proxied := b.f.pool.proxy.handles(h.origin)
+	if proxied && h.needsH2C() {
+		return FetchResponse{}, nil, fmt.Errorf("fetch %s: %w: gRPC without TLS does not work through an egress proxy; use https", h.origin, ErrBadRequest)
+	}
+	h.addForwarding(header)
+	status, ended := 0, b.f.follow(ctx, h, header)
+	sent := b.f.begin(ctx, h)
+	defer func() {
+		sent.End(ctx, status, transferError(status, err))
+		err = b.echoes.mask().error(err)
+		ended(status, err)
+	}()
+	countRequest(ctx, h.origin)
+	conns := b.f.pool.acquire()
+	defer conns.release()
+	resp, err := b.f.pool.roundTrip(ctx, conns, h.request(header, proxied))
+	if err != nil {
+		return FetchResponse{}, nil, fetchError(h.origin, b.f.advise(err, h))
+	}
+	status = resp.StatusCode
+	defer func() { _ = resp.Body.Close() }()
+	if proxied && status == http.StatusProxyAuthRequired {
+		return FetchResponse{}, nil, fetchError(h.origin, b.f.pool.proxy.refusal(status))
+	}
+	if location := resp.Header.Get("Location"); location != "" && isRedirect(resp.StatusCode) && mode != Manual {
+		drain(resp.Body)
+		if mode == Refuse {
+			return FetchResponse{}, nil, fetchError(h.origin, errRedirect)
+		}
+		next, err := b.f.nextHop(h, resp.StatusCode, location, mask)
+		return FetchResponse{}, next, err
+	}
+	body, err := b.readBody(ctx, resp)
+	if err != nil {
+		return FetchResponse{}, nil, fetchError(h.origin, err)
+	}
+	_, reason, _ := strings.Cut(resp.Status, " ")
+	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url.Href(true), Header: resp.Header, Body: body,
+		Trailer: trailersOf(resp)}, nil, nil
+}
+
+// advise adds a remedy to the error of a request that got no response. It is one that the loader's owner may apply.
+func (f *Fetcher) advise(err error, h *hop) error {
+	ca, certificate := "ca-file", "cert-file and key-file"
+	if f.underPlan {
+		ca, certificate = "ca", "cert"
+	}
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return fmt.Errorf("%w; set loader.fetch.tls.%s to trust a private CA", err, ca)
+	case strings.Contains(err.Error(), "tls: certificate required"): // crypto/tls does not export its alerts
+		return fmt.Errorf("%w; set loader.fetch.tls.%s to a client certificate from an authority that the origin trusts", err, certificate)
+	case h.origin.scheme == "http" && httpfield.IsGRPC(h.header) && !h.needsH2C():
+		return fmt.Errorf("%w; a gRPC call needs the header te: trailers", err)
+	}
+	return err
+}
+
+// fetchError keeps what a caller can act on and drops the layers of the
+// dialler around it.
+func fetchError(o origin, err error) error {
+	var denied *deniedError
+	if errors.As(err, &denied) {
+		return denied
+	}
+	var limit *loader.Error
+	if errors.As(err, &limit) {
+		return limit
+	}
+	return &NetworkError{fmt.Errorf("fetch %s: %w", o, err)}
+}
