@@ -361,10 +361,20 @@ namespaces:                                  # namespaces by name; required unle
       deployable: false
       # settings:                            # string settings passed to the loader
         # table: users
-      ## values substituted for {{secret:name}} in request headers, query strings and form bodies
+      ## values substituted for {{secret:name}} in request headers, Basic credentials, query strings and form bodies
       # secrets:
         # api-key:
-          # value: "${API_KEY:-}"            # the secret, usually given as ${file:/path} or ${VAR}
+          ## the secret, usually given as ${file:/path} or ${VAR}; required without oauth
+          # value: "${API_KEY:-}"
+          ## makes the secret an access token from the client-credentials flow, for use in headers
+          # oauth:
+            ## where tokens are requested; allow.http must have its origin
+            # token-url: "https://login.example.com/oauth/token"
+            # client-id: catalog             # the client's ID, or a secret's placeholder
+            # client-secret: "{{secret:client}}" # the placeholder of the secret that has the client's password
+            # scopes: []                     # scopes to request
+            # params:                        # further parameters of the token request, such as audience
+              # : users
           # expose: false                    # let the loader's code read the secret
           # origins: []                      # origins that may receive the secret (default: all of allow.http)
           # params: ["*"]                    # query and form parameters that may carry the secret; [] for headers only
@@ -377,10 +387,15 @@ namespaces:                                  # namespaces by name; required unle
       ## server that gets a fetch handler's requests for its own host, as in fetch(request); allow.http must have it too
       # origin: "https://origin.example.com"
       # fetch:                               # how the loader's HTTP requests connect to origins
-        # tls:                               # PEM files for HTTPS origins; changes apply within a second
+        ## PEM files or secrets for HTTPS origins; changes to files apply within a second
+        # tls:
           # ca-file: ca.pem                  # certificate authorities to trust in addition to the system's
           # cert-file: client.pem            # client certificate
           # key-file: client-key.pem         # private key of the client certificate
+          # ca: "{{secret:ca}}"              # like ca-file, as the placeholder of a secret
+          ## client certificate, as the placeholder of a secret that also has the key, unless key is set; it replaces cert-file
+          # cert: "{{secret:client-cert}}"
+          # key: "{{secret:client-key}}"     # private key, as the placeholder of a secret
         # proxy:                             # egress proxy; allow still applies, and HTTP_PROXY is ignored
           # url: "http://proxy.internal:3128" # http://host:port or https://host:port; empty for no proxy
           # username: ""                     # user name for Basic authentication

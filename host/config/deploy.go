@@ -135,11 +135,14 @@ func (l *Loader) value(r *reader, namespace string) field.Value {
 		if flag := n.Get(own.Name); flag != nil {
 			own.Read(fr.Fresh(), flag) // errors are reported by the second read
 		}
+		form, readCode := fixed, r.loaderSource
 		if l.Deployable {
-			deployable.Then(func(*field.Reader, *document.Node) { r.initialCode(n, namespace, l) }).Read(fr, n)
-		} else {
-			fixed.Then(func(*field.Reader, *document.Node) { r.loaderSource(n, namespace, l) }).Read(fr, n)
+			form, readCode = deployable, r.initialCode
 		}
+		form.Then(func(*field.Reader, *document.Node) {
+			r.settleSecrets(n, l)
+			readCode(n, namespace, l)
+		}).Read(fr, n)
 	}
 	return v
 }

@@ -141,7 +141,11 @@ func (r *reader) programLimits(n *document.Node, l *Loader) {
 			l.Secrets[name] = s
 			continue
 		}
-		r.without("requires expose: true, because a process plug-in sends its own requests", at)
+		if s.OAuth != nil {
+			r.without("not supported for process plug-ins, which send their own requests", at.Get("oauth"))
+		} else {
+			r.without("requires expose: true, because a process plug-in sends its own requests", at)
+		}
 		delete(l.Secrets, name)
 	}
 }

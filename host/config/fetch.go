@@ -5,6 +5,7 @@ import (
 	"github.com/cocache/cocache/host/config/endpoint"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
+	"github.com/cocache/cocache/internal/placeholder"
 	"github.com/cocache/cocache/loaders/capability"
 )
 
@@ -12,7 +13,7 @@ import (
 func (l *Loader) fetchValue() field.Value {
 	hasTLS, hasProxy := l.FetchTLS != capability.FetchTLS{}, l.FetchProxy.URL != ""
 	return field.Nested(field.Section{
-		{Name: "tls", Doc: "PEM files for HTTPS origins; changes apply within a second", Value: fetchTLS(&l.FetchTLS).When(hasTLS)},
+		{Name: "tls", Doc: "PEM files or secrets for HTTPS origins; changes to files apply within a second", Value: fetchTLS(&l.FetchTLS).When(hasTLS)},
 		{Name: "proxy", Doc: "egress proxy; allow still applies, and HTTP_PROXY is ignored", Value: fetchProxy(&l.FetchProxy).When(hasProxy)},
 	}).When(hasTLS || hasProxy)
 }
@@ -23,7 +24,14 @@ func fetchTLS(t *capability.FetchTLS) field.Value {
 		{Name: "ca-file", Doc: "certificate authorities to trust in addition to the system's", Example: "ca.pem", Value: path(&t.CAFile)},
 		{Name: "cert-file", Needs: "key-file", Doc: "client certificate", Example: "client.pem", Value: path(&t.CertFile)},
 		{Name: "key-file", Needs: "cert-file", Doc: "private key of the client certificate", Example: "client-key.pem", Value: path(&t.KeyFile)},
+		{Name: "ca", Doc: "like ca-file, as the placeholder of a secret", Example: "{{secret:ca}}", Value: secretReference(&t.Secrets.CA)},
+		{Name: "cert", Doc: "client certificate, as the placeholder of a secret that also has the key, unless key is set; it replaces cert-file",
+			Example: "{{secret:client-cert}}", Value: secretReference(&t.Secrets.Cert)},
+		{Name: "key", Needs: "cert", Doc: "private key, as the placeholder of a secret", Example: "{{secret:client-key}}", Value: secretReference(&t.Secrets.Key)},
 	}).Then(func(r *field.Reader, n *document.Node) {
+		if file, secret := n.Get("cert-file"), n.Get("cert"); file != nil && secret != nil && inherited(secret) && !inherited(file) {
+			t.Secrets.Cert, t.Secrets.Key = "", "" // the namespace's own choice wins
+		}
 		files.Authorities(r, n.Get("ca-file"), t.CAFile)
 		files.Pair(r, n, t.CertFile, t.KeyFile)
 		for name, dst := range map[string]*string{"ca-file": &t.CAFile, "cert-file": &t.CertFile, "key-file": &t.KeyFile} {
@@ -32,6 +40,11 @@ func fetchTLS(t *capability.FetchTLS) field.Value {
 			}
 		}
 	})
+}
+
+// secretReference reads a placeholder, and keeps the secret's name.
+func secretReference(name *string) field.Value {
+	return field.Unless(name, field.Parsed(name, field.AnyText, referencedSecret, placeholder.For))
 }
 
 func fetchProxy(p *capability.FetchProxy) field.Value {
@@ -50,16 +63,4 @@ func proxyURL(s string) (string, error) {
 		return "", nil
 	}
 	return s, capability.CheckProxy(s)
-}
-
-// secretParams shows the default as ["*"], because an empty list means headers only.
-func secretParams(dst *[]string) field.Value {
-	v := field.Texts(dst, field.AnyText, nil)
-	v.Items = func() []string {
-		if *dst == nil {
-			return []string{"*"}
-		}
-		return *dst
-	}
-	return v
 }

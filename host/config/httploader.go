@@ -17,11 +17,17 @@ const defaultHTTPTimeout = time.Minute
 // httpLoader takes the settings of loader.http, and refuses those that only code can use.
 func (r *reader) httpLoader(n *document.Node, l *Loader) {
 	allow, limits := n.Get("allow"), n.Get("limits")
-	r.without("does not apply to the http loader, which runs no code and reaches only its origin",
-		n.Get("settings"), allow.Get("http"), allow.Get("namespaces"), allow.Get("databases"), limits.Get("max-memory"),
+	const reason = "does not apply to the http loader, which runs no code and reaches only its origin"
+	if !hasOAuth(l.Secrets) { // else it is for token URLs
+		r.without(reason, allow.Get("http"))
+	}
+	r.without(reason, n.Get("settings"), allow.Get("namespaces"), allow.Get("databases"), limits.Get("max-memory"),
 		limits.Get("max-instances"), limits.Get("max-output-bytes"), limits.Get("max-http-requests"), limits.Get("max-http-bytes"))
 	l.Name, l.Settings, l.Secrets = l.source.HTTP.Origin, nil, r.originSecrets(n, l)
-	l.AllowHTTP, l.AllowNamespaces, l.AllowDatabases = nil, nil, nil
+	l.AllowNamespaces, l.AllowDatabases = nil, nil
+	if !hasOAuth(l.Secrets) {
+		l.AllowHTTP = nil
+	}
 	l.Limits = LoaderLimits{Timeout: l.Limits.Timeout}
 	if timeout := limits.Get("timeout"); timeout != nil && inherited(timeout) {
 		l.Limits.Timeout = 0 // it is meant for code

@@ -2,9 +2,7 @@ package config
 
 import (
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/endpoint"
@@ -25,7 +23,7 @@ func (l *Loader) fields() field.Section {
 	limits := &l.Limits
 	return field.Section{
 		{Name: "settings", Doc: "string settings passed to the loader", Value: field.Settings(&l.Settings)},
-		{Name: "secrets", Doc: "values substituted for {{secret:name}} in request headers, query strings and form bodies", Value: secrets(&l.Secrets, l.Engine)},
+		{Name: "secrets", Doc: "values substituted for {{secret:name}} in request headers, Basic credentials, query strings and form bodies", Value: secrets(&l.Secrets, l.Engine)},
 		{Name: "allow", Doc: "what the loader may access; everything else is denied", Value: field.Nested(field.Section{
 			{Name: "http", Doc: "allowed origins as scheme://host[:port]; the first label of the host may be *", Example: "https://api.example.com",
 				Value: endpoint.Origins(&l.AllowHTTP)},
@@ -47,53 +45,6 @@ func (l *Loader) fields() field.Section {
 			{Name: "max-http-bytes", Doc: "maximum total size of HTTP response bodies per call; does not apply to process plug-ins", Value: field.Unless(&limits.MaxHTTPBytes, field.Bytes(&limits.MaxHTTPBytes))},
 		})},
 	}
-}
-
-func (s *Secret) fields() field.Section {
-	return field.Section{
-		{Name: "value", Required: true, Doc: "the secret, usually given as ${file:/path} or ${VAR}", Example: "${API_KEY:-}", Value: field.SecretText(&s.Value)},
-		{Name: "expose", Doc: "let the loader's code read the secret", Value: field.Switch(&s.Expose)},
-		{Name: "origins", Doc: "origins that may receive the secret (default: all of allow.http)", Value: endpoint.Origins(&s.Origins)},
-		{Name: "params", Doc: "query and form parameters that may carry the secret; [] for headers only", Example: "*", Value: secretParams(&s.Params)},
-	}
-}
-
-var secretNames = field.Names{
-	Pattern: regexp.MustCompile(`^[A-Za-z0-9_.-]{1,64}$`),
-	Rule:    "1 to 64 letters, digits, underscores, dots or hyphens",
-}
-
-// secrets is a mapping from names of the user's own to secrets.
-func secrets(dst *map[string]Secret, engine Engine) field.Value {
-	return field.Value{Shape: field.Named, Names: secretNames, Fields: new(Secret).fields(),
-		Read: func(r *field.Reader, n *document.Node) {
-			if !r.IsMapping(n) {
-				return
-			}
-			out := make(map[string]Secret, len(n.Entries))
-			for _, e := range n.Entries {
-				var s Secret
-				secretNames.Check(r, e)
-				r.Section(e.Value, s.fields())
-				if !s.Expose && strings.ContainsAny(s.Value, "\r\n") {
-					r.Fail(e.Value.Get("value"), "contains a line break, which is invalid in a header; remove it, or set expose: true if the loader's code reads the secret")
-				}
-				out[e.Name] = s
-			}
-			*dst = out
-		},
-		Entries: func() field.Section {
-			var all field.Section
-			for _, name := range slices.Sorted(maps.Keys(*dst)) {
-				s := (*dst)[name]
-				fields := s.fields()
-				if engine == HTTP { // it refuses the others
-					fields = field.Section{*fields.Find("value")}
-				}
-				all = append(all, field.Field{Name: name, Value: field.Nested(fields)})
-			}
-			return all
-		}}
 }
 
 // loaderValue reads a loader into a namespace, or shows the one that it has.

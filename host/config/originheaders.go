@@ -1,56 +1,56 @@
 package config
 
 import (
+	"maps"
 	"net/textproto"
-	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/internal/plan"
+	"github.com/cocache/cocache/internal/placeholder"
 )
 
-var secretPlaceholder = regexp.MustCompile(`\{\{secret:([^{}]*)\}\}`)
-
-// originSecrets returns the secrets that the headers of an http loader use. n is the loader.
-func (r *reader) originSecrets(n *document.Node, l *Loader) (used map[string]Secret) {
+// originSecrets returns the secrets that an http loader uses: in its headers, to get OAuth tokens, and for TLS. n is the loader.
+func (r *reader) originSecrets(n *document.Node, l *Loader) map[string]Secret {
+	names := l.FetchTLS.Secrets.Names()
 	if headers := n.Get("http", "headers"); headers != nil {
 		for _, e := range headers.Entries {
 			template := l.source.HTTP.HeadersToAdd()[textproto.CanonicalMIMEHeaderKey(e.Name)]
-			if rest := secretPlaceholder.ReplaceAllString(template, ""); strings.Contains(rest, "{{") {
+			if rest, _ := placeholder.Fill(template, func(string) string { return "" }); strings.Contains(rest, "{{") {
 				r.Fail(e.Value, "has a malformed placeholder; write {{secret:NAME}}")
 			}
-			for _, m := range secretPlaceholder.FindAllStringSubmatch(template, -1) {
-				if r.checkOriginSecret(e.Value, m[1], l) {
-					if used == nil {
-						used = map[string]Secret{}
-					}
-					used[m[1]] = l.Secrets[m[1]]
+			for _, name := range placeholder.Names(template) {
+				names = append(names, name)
+				switch s := l.Secrets[name]; {
+				case !r.checkReference(e.Value, name, l):
+				case s.OAuth != nil:
+					names = append(names, clientSecrets(s.OAuth)...)
+				case len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:
+					r.Warn(e.Value, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses; use a longer one", name, plan.MinOriginSecret)
 				}
 			}
 		}
 	}
+	used := maps.Clone(l.Secrets)
+	maps.DeleteFunc(used, func(name string, _ Secret) bool { return !slices.Contains(names, name) })
 	for name := range l.Secrets {
 		at := n.Get("secrets", name)
-		r.without("does not apply to the http loader, which sends a secret only in headers, and only to its origin", at.Get("expose"), at.Get("params"), at.Get("origins"))
+		const reason = "does not apply to the http loader, which sends a secret only in headers, and only to its origin"
+		r.without(reason, at.Get("expose"), at.Get("params"))
+		if !hasOAuth(l.Secrets) {
+			r.without(reason, at.Get("origins"))
+		}
 		if _, ok := used[name]; !ok && !inherited(at) {
 			r.Warn(at, "has no effect, because no value in loader.http.headers has {{secret:%s}}", name)
 		}
 	}
+	if len(used) == 0 {
+		return nil
+	}
 	return used
 }
 
-// checkOriginSecret reports whether the loader has the secret. A tenant's definition stays valid without it.
-func (r *reader) checkOriginSecret(at *document.Node, name string, l *Loader) bool {
-	s, ok := l.Secrets[name]
-	switch {
-	case !secretNames.Pattern.MatchString(name):
-		r.Fail(at, "invalid secret name %q: use %s", name, secretNames.Rule)
-	case !ok && r.tenant:
-		r.Warn(at, "requests to the origin fail until the secret %s is stored, as a single line, with cocache-run secret put", name)
-	case !ok:
-		r.Fail(at, `unknown secret %s; add it to loader.secrets, such as { %[1]s: { value: "${API_KEY}" } }`, name)
-	case len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:
-		r.Warn(at, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses; use a longer one", name, plan.MinOriginSecret)
-	}
-	return ok
+func hasOAuth(secrets map[string]Secret) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), func(s Secret) bool { return s.OAuth != nil })
 }

@@ -215,18 +215,19 @@ func withSecrets(r *field.Reader, ns *document.Node, secrets map[string]string) 
 		if options == nil {
 			options = nothing(loader, document.Join(implicit, name))
 		}
-		if expose := options.Get("expose"); strings.ContainsAny(secrets[name], "\r\n") && (expose == nil || !strings.EqualFold(expose.Text, "true")) {
-			continue // it cannot be sent in a header, and storing it must not break the namespace
+		if options.Get("oauth") != nil {
+			continue // storing a value under that name must not break the namespace
 		}
 		value := &document.Node{Kind: document.Scalar, Path: document.Join(options.Path, "value"), At: options.At, Key: options.Key, Text: secrets[name], Literal: true}
 		all.Entries = append(all.Entries, document.Entry{Name: name, Value: options.With("value", value)})
 	}
 	if written != nil {
 		for _, e := range written.Entries {
-			if secretNames.Check(r, e); all.Get(e.Name) == nil {
-				fields := new(Secret).fields() // its options must be valid when the value arrives
-				fields.Find("value").Required = false
-				r.Section(e.Value, fields)
+			secretNames.Check(r, e)
+			if e.Value.Get("oauth") != nil {
+				all.Entries = append(all.Entries, e)
+			} else if all.Get(e.Name) == nil {
+				r.Section(e.Value, new(Secret).fields()) // its options must be valid when the value arrives
 			}
 		}
 	}
@@ -253,7 +254,7 @@ func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
 		s.Reader.Fresh().Section(plan.Exceeded(code.fields(), maximums.Only("limits")), code.fields())
 	}
 	if code.HTTP != nil {
-		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin)
+		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin) && !slices.ContainsFunc(code.AllowHTTP, func(origin string) bool { return !s.NamesOrigin(origin) })
 	}
 	if len(code.AllowHTTP) > 0 || code.HTTP != nil {
 		code.AllowNetworks = append(code.AllowNetworks, s.Networks...)

@@ -20,6 +20,8 @@ var namespaceFields = allow(`
 	loader.origin loader.js.inline loader.js.state loader.js.isolation
 	loader.wasm.abi loader.wasm.entry loader.wasm.isolation loader.wasm.max-fuel
 	loader.secrets.*.expose loader.secrets.*.origins loader.secrets.*.params
+	loader.secrets.*.oauth.token-url loader.secrets.*.oauth.client-id loader.secrets.*.oauth.client-secret
+	loader.secrets.*.oauth.scopes loader.secrets.*.oauth.params.* loader.fetch.tls.ca loader.fetch.tls.cert loader.fetch.tls.key
 	loader.limits.timeout loader.limits.max-memory loader.limits.max-instances loader.limits.max-output-bytes
 	loader.limits.max-http-requests loader.limits.max-http-bytes
 	loader.sql.query loader.sql.result loader.sql.key loader.sql.tags loader.sql.batch-query
@@ -36,9 +38,12 @@ var routeFields = allow(`
 
 // alternatives tell a tenant what to use in place of a forbidden field, by the field's name.
 var alternatives = map[string]string{
-	"file":     "use inline, or set deployable: true and deploy the code",
-	"value":    "store the value with cocache-run secret put, or PUT …/secrets/NAME",
-	"networks": "the operator grants private networks in the plan",
+	"file":      "use inline, or set deployable: true and deploy the code",
+	"value":     "store the value with cocache-run secret put, or PUT …/secrets/NAME",
+	"networks":  "the operator grants private networks in the plan",
+	"ca-file":   `store the file as a secret, and set ca: "{{secret:NAME}}"`,
+	"cert-file": `store the certificate and its key as one secret, and set cert: "{{secret:NAME}}"`,
+	"key-file":  `store the certificate and its key as one secret, and set cert: "{{secret:NAME}}"`,
 }
 
 // allowed is a tree of field names.

@@ -32,6 +32,14 @@ func (m *Manager) trySecret(ctx context.Context, tenant, name, value string) *pr
 	if fault := unsendable(served.Namespaces, name, value); fault != "" {
 		return invalid("the secret", []problem.Fault{{Message: fault}})
 	}
+	for _, ns := range proposed.Namespaces {
+		if ns.Loader == nil || !slices.Contains(ns.Loader.FetchTLS.Secrets.Names(), name) {
+			continue
+		}
+		if err := ns.Loader.CheckTLSSecrets(name); err != nil {
+			return invalid("the secret", []problem.Fault{{Message: fmt.Sprintf("namespace %s uses it in loader.fetch.tls: %s", ns.Name, err)}})
+		}
+	}
 	return m.tryLoaders(ctx, tenant, "the secret", proposed)
 }
 
@@ -50,7 +58,7 @@ func unsendable(namespaces []config.Namespace, name, value string) string {
 		old, sends := ns.Loader.Secrets[name]
 		isHTTP := ns.Loader.Engine == config.HTTP
 		switch {
-		case !sends:
+		case !sends, old.OAuth != nil, slices.Contains(ns.Loader.FetchTLS.Secrets.Names(), name):
 		case (isHTTP || !exposed) && hasControl(value) && !hasControl(old.Value):
 			return "it has a line break or another control character, so loaders could no longer send it; " +
 				"store a single line, or delete the secret first"
