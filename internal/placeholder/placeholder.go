@@ -42,7 +42,7 @@ func Fill(value string, secret func(name string) string) (filled, credentials st
 		return plain.ReplaceAllStringFunc(value, func(m string) string { return secret(m[len(start) : len(m)-len("}}")]) }), ""
 	}
 	const scheme = "Basic "
-	if len(value) < len(scheme) || !strings.EqualFold(value[:len(scheme)], scheme) {
+	if len(value) < len(scheme) || !strings.EqualFold(value[:len(scheme)], scheme) || !OccursInBase64(value) {
 		return value, ""
 	}
 	decoded, err := base64.RawStdEncoding.DecodeString(strings.Trim(value[len(scheme):], " ="))

@@ -1,0 +1,197 @@
+package capability
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"html"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+)
+
+const apiKey = "k3y+/=0123456789"
+
+// linker returns a server that answers /link with the text of link, and otherwise tells the decoded URL that it got.
+func linker(t *testing.T, link func(h http.Header, base string) string) (s *httptest.Server, got *string) {
+	got = new(string)
+	return target(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/link" {
+			_, _ = io.WriteString(w, link(w.Header(), "http://"+r.Host))
+			return
+		}
+		*got, _ = url.QueryUnescape(strings.ReplaceAll(r.RequestURI, "+", "%2B"))
+	}), got
+}
+
+func keyInHeader(address string) FetchRequest {
+	return FetchRequest{URL: address, Header: http.Header{"X-Key": {"{{secret:k}}"}}}
+}
+
+func mustDo(t *testing.T, b *FetchBudget, r FetchRequest) FetchResponse {
+	t.Helper()
+	resp, err := b.Do(t.Context(), r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp
+}
+
+func TestMaskedLinkCanBeFollowed(t *testing.T) {
+	quoted := func(text string) string { b, _ := json.Marshal(text); return string(b) }
+	unquoted := func(text string) (s string) { _ = json.Unmarshal([]byte(text), &s); return s }
+	same := func(text string) string { return text }
+	inQuery, want := "/next?page=2&api_key="+url.QueryEscape(apiKey), "/next?page=2&api_key="+apiKey
+	for name, tt := range map[string]struct {
+		link, want     string
+		encode, decode func(string) string
+	}{
+		"JSON": {inQuery, want, quoted, unquoted},
+		"HTML": {inQuery, want, html.EscapeString, html.UnescapeString},
+		"JSON with more escapes": {"/next?page=2&api_key=" + apiKey, want,
+			func(text string) string {
+				return strings.NewReplacer("/", `\/`, "key=", `key\u003d`).Replace(quoted(text))
+			}, unquoted},
+		"encoded again by the loader": {inQuery, want, same, strings.NewReplacer("*", "%2A", "{", "%7B", "}", "%7D").Replace},
+		"path":                        {"/bot" + url.PathEscape(apiKey) + "/next", "/bot" + apiKey + "/next", same, same},
+	} {
+		t.Run(name, func(t *testing.T) {
+			origin, got := linker(t, func(h http.Header, base string) string {
+				h.Set("X-Next", base+tt.link)
+				return tt.encode(base + tt.link)
+			})
+			f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey, Params: []string{}}}}, origin)
+			load := f.Begin()
+			resp := mustDo(t, load, keyInHeader(origin.URL+"/link"))
+			for _, link := range []string{tt.decode(string(resp.Body)), resp.Header.Get("X-Next")} {
+				next := mustDo(t, load, FetchRequest{URL: link})
+				if *got != tt.want || strings.Contains(link+next.URL, "0123456789") {
+					t.Errorf("%s was sent as %s", link, *got)
+				}
+				if mustFetch(t, f, FetchRequest{URL: link}); strings.Contains(*got, apiKey) {
+					t.Errorf("another load has restored %s", link)
+				}
+			}
+		})
+	}
+}
+
+func TestMaskIsRestoredOnlyInItsPlace(t *testing.T) {
+	const first, second = "first-secret", "other-secret" // of the same length
+	origin, got := linker(t, func(http.Header, string) string { return "/?app_key=" + first + "&api_key=" + second })
+	other, _ := linker(t, nil)
+	secrets := map[string]FetchSecret{"a": {Value: first, Origins: []string{origin.URL}}, "b": {Value: second}}
+	load := localFetcher(t, FetchConfig{Secrets: secrets}, origin, other).Begin()
+	link := string(mustDo(t, load, FetchRequest{URL: origin.URL + "/link?a={{secret:a}}&b={{secret:b}}"}).Body)
+	const search = "&q=************"
+	if mustDo(t, load, FetchRequest{URL: origin.URL + link + search}); *got != "/?app_key="+first+"&api_key="+second+search {
+		t.Errorf("%s was sent as %s", link, *got)
+	}
+	if _, err := load.Do(t.Context(), FetchRequest{URL: other.URL + link}); !errors.Is(err, ErrDenied) {
+		t.Errorf("an origin that may not have the secret: %v", err)
+	}
+}
+
+func TestWhatIsMasked(t *testing.T) {
+	origin := target(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Hidden-Secret", "1")
+		w.Header().Set("Trailer", "X-Last, X-Never")
+		_, _ = io.WriteString(w, "hidden-secret exposed-secret unused-secret tiny")
+		w.Header().Set("X-Last", "hidden-secret")
+	})
+	log, logged := lines()
+	load := localFetcher(t, FetchConfig{GuestLog: log, Secrets: map[string]FetchSecret{
+		"hidden": {Value: "hidden-secret"}, "exposed": {Value: "exposed-secret", Exposed: true}, "unused": {Value: "unused-secret"}, "tiny": {Value: "tiny"},
+	}}, origin).Begin()
+	for _, header := range []string{"{{secret:hidden}} {{secret:exposed}} {{secret:tiny}}", "a later request of the load"} {
+		resp := mustDo(t, load, FetchRequest{URL: origin.URL, Header: http.Header{"X": {header}}})
+		got := fmt.Sprint(string(resp.Body), resp.Trailer, resp.Header["X-Hidden-Secret"])
+		if got != "************* exposed-secret unused-secret tinymap[X-Last:[{{secret:hidden}}]] []" {
+			t.Errorf("%s: got %s", header, got)
+		}
+	}
+	if n := strings.Count(logged.String(), "repeats secret hidden"); n != 1 {
+		t.Errorf("the log has %d warnings: %s", n, logged)
+	}
+}
+
+func TestRedirectThatTheGuestFollows(t *testing.T) {
+	home, away := newMirror(t, httptest.NewServer), newMirror(t, httptest.NewServer)
+	origin, got := linker(t, func(h http.Header, _ string) string { h.Set("Location", "/?key="+url.QueryEscape(apiKey)); return "" })
+	load := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey}}}, home.Server, away.Server, origin).Begin()
+	header := http.Header{"X-Key": {"{{secret:k}}"}, "Authorization": {basicAuth("app:{{secret:k}}")}, "Referer": {home.URL + "/?{{secret:k}}"}}
+	mustDo(t, load, FetchRequest{URL: home.URL, Header: header, Via: []string{home.URL}})
+	mustDo(t, load, FetchRequest{URL: home.URL, Header: header, Via: []string{home.URL, away.URL}})
+	if seen := fmt.Sprint(home.seen[0]["X-Key"], home.seen[0]["Referer"], home.seen[1]["X-Key"], home.seen[1]["Authorization"]); seen != "["+apiKey+"] [] [] []" {
+		t.Errorf("the origin got %s", seen)
+	}
+
+	location := mustDo(t, load, keyInHeader(origin.URL+"/link")).Header.Get("Location")
+	if mustDo(t, load, FetchRequest{URL: origin.URL + location + "&more={{secret:k}}", Via: []string{origin.URL}}); *got != "/?key="+apiKey+"&more={{secret:k}}" {
+		t.Errorf("the origin got %s", *got)
+	}
+	for _, r := range []FetchRequest{{URL: away.URL + location}, {URL: away.URL, Method: "POST", Body: []byte("key={{secret:k}}")}} {
+		r.Via = []string{origin.URL}
+		if _, err := load.Do(t.Context(), r); err == nil || !strings.Contains(err.Error(), "would send a secret to another origin") {
+			t.Errorf("%s: %v", r.URL, err)
+		}
+	}
+}
+
+func basicAuth(credentials string) string {
+	user, password, _ := strings.Cut(credentials, ":")
+	r := http.Request{Header: http.Header{}}
+	r.SetBasicAuth(user, password)
+	return r.Header.Get("Authorization")
+}
+
+func TestReaderCannotPutASecretIntoBasicCredentials(t *testing.T) {
+	f := newFetcher(t, FetchConfig{Origins: []string{forbidden(t)}, Networks: loopback, Secrets: map[string]FetchSecret{"k": {Value: apiKey}}})
+	header := basicAuth("admin:{{secret:k}}")
+	for _, key := range []string{"admin:{{secret:k}}", "user/" + header} {
+		_, err := f.Begin().Do(WithKey(t.Context(), key), FetchRequest{URL: f.origins[0].String(), Header: http.Header{"Authorization": {header}}})
+		if !errors.Is(err, ErrDenied) {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+}
+
+func TestUnchangedPlaceholdersAreReported(t *testing.T) {
+	origin := target(t, func(http.ResponseWriter, *http.Request) {})
+	for place, r := range map[string]FetchRequest{
+		"a URL's path":     {URL: "/{{secret:k}}"},
+		"a URL's query":    {URL: "/?other={{secret:k}}"},
+		"a request's body": {Method: "POST", Body: []byte(`{"key": "{{secret:k}}"}`)},
+		"a header":         {Header: http.Header{"X-Key": {"{{ secret:k }}"}}},
+		"":                 {URL: "/?key={{secret:k}}", Header: http.Header{"Authorization": {basicAuth("app:{{secret:k}}")}}},
+	} {
+		log, logged := lines()
+		r.URL = origin.URL + r.URL
+		mustFetch(t, localFetcher(t, FetchConfig{GuestLog: log, Secrets: map[string]FetchSecret{"k": {Value: apiKey, Params: []string{"key"}}}}, origin), r)
+		if strings.Contains(logged.String(), "sent unchanged in "+place) != (place != "") {
+			t.Errorf("%q: the log has %q", place, logged)
+		}
+	}
+}
+
+// FuzzEchoes checks that no text around a secret keeps it from being masked, or from being restored.
+func FuzzEchoes(f *testing.F) {
+	f.Add("/?a=1&key=", "&b")
+	f.Add("\xff%2", "secret-valu")
+	f.Fuzz(func(t *testing.T, before, after string) {
+		const value = "secret-value"
+		load := new(Fetcher).Begin()
+		load.echoes.note(secretMask{newSecret(value)})
+		resp := FetchResponse{Body: []byte(before + "=" + value + "&" + after)}
+		load.hideSecrets(context.Background(), &resp)
+		restored, _ := load.echoes.restore(string(resp.Body), func(s secret) (string, error) { return s.value, nil })
+		isAmbiguous := strings.Contains(before+after, value) || maskInURL.MatchString(before+after)
+		if strings.Contains(string(resp.Body), value) || !isAmbiguous && restored != before+"="+value+"&"+after {
+			t.Errorf("masked as %q, and restored as %q", resp.Body, restored)
+		}
+	})
+}

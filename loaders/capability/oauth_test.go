@@ -1,0 +1,243 @@
+package capability
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const (
+	loginOrigin = "https://login.test"
+	apiOrigin   = "https://api.test"
+	// tokenDelay is how long the fake server takes to issue a token.
+	tokenDelay = 100 * time.Millisecond
+)
+
+// oauthWorld is a token server and an API in virtual time. Its tokens live for 100 s.
+type oauthWorld struct {
+	*testing.T
+	f *Fetcher
+
+	mu       sync.Mutex
+	requests int                  // for tokens
+	valid    map[string]time.Time // tokens with their ends
+	refusals int                  // by the API
+	answer   string               // replaces the token server's, as "STATUS body"
+}
+
+func inOAuthWorld(t *testing.T, change func(*FetchConfig), test func(*oauthWorld)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &oauthWorld{T: t, valid: map[string]time.Time{}}
+		c := FetchConfig{Origins: []string{apiOrigin}, TokenOrigins: []string{loginOrigin}, Stub: w, MaxRequests: 1,
+			ForwardHeaders: map[string]string{"Authorization": "Bearer {{secret:token}}"},
+			Secrets: map[string]FetchSecret{
+				"client": {Value: "client-password"},
+				"token":  {OAuth: &OAuth{TokenURL: loginOrigin + "/token", ClientID: "app", ClientSecret: "{{secret:client}}"}},
+			}}
+		if change != nil {
+			change(&c)
+		}
+		w.f = newFetcher(t, c)
+		test(w)
+	})
+}
+
+func (w *oauthWorld) RoundTrip(r *http.Request) (*http.Response, error) {
+	isLogin := r.URL.Host == "login.test"
+	if isLogin {
+		time.Sleep(tokenDelay)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	out := httptest.NewRecorder()
+	out.Header().Set("Content-Type", "application/json")
+	switch token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "); {
+	case isLogin:
+		w.requests++
+		token = fmt.Sprint("token-", w.requests)
+		w.valid[token] = time.Now().Add(100 * time.Second)
+		var status int
+		answer := cmp.Or(w.answer, `200 {"expires_in": 100, "access_token": "`+token+`"}`)
+		_, _ = fmt.Sscan(answer, &status)
+		out.WriteHeader(status)
+		_, _ = out.WriteString(answer[4:])
+	case r.URL.Path == "/private" || !time.Now().Before(w.valid[token]):
+		w.refusals++
+		out.WriteHeader(http.StatusUnauthorized)
+	case r.Body != nil:
+		_, _ = io.Copy(out, r.Body)
+	}
+	resp := out.Result()
+	resp.Request = r
+	return resp, nil
+}
+
+func (w *oauthWorld) get(path string) (int, error) {
+	resp, err := w.f.Begin().Do(w.Context(), FetchRequest{URL: apiOrigin + path, Header: http.Header{"Authorization": {"Bearer {{secret:token}}"}}})
+	return resp.Status, err
+}
+
+// burst makes 100 concurrent requests, and returns how long they took.
+func (w *oauthWorld) burst(path string, want int) time.Duration {
+	start := time.Now()
+	var loads sync.WaitGroup
+	for range 100 {
+		loads.Go(func() {
+			if status, err := w.get(path); status != want {
+				w.Errorf("got %d, %v; want %d", status, err, want)
+			}
+		})
+	}
+	loads.Wait()
+	return time.Since(start)
+}
+
+func (w *oauthWorld) change(f func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f()
+}
+
+func (w *oauthWorld) wantRequests(want int) {
+	w.Helper()
+	time.Sleep(2 * tokenDelay)
+	synctest.Wait()
+	if w.requests != want {
+		w.Errorf("%d token requests, want %d", w.requests, want)
+	}
+}
+
+func TestTokenIsRenewedBeforeItExpires(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		w.burst("/", http.StatusOK)
+		w.wantRequests(1)
+		for range 30 {
+			time.Sleep(10 * time.Second)
+			if took := w.burst("/", http.StatusOK); took > 0 {
+				w.Errorf("loads waited for %s", took)
+			}
+		}
+		w.wantRequests(4)
+		time.Sleep(time.Hour)
+		w.wantRequests(4)
+		if w.burst("/", http.StatusOK); w.refusals > 0 {
+			w.Errorf("an expired token was sent %d times", w.refusals)
+		}
+		w.wantRequests(5)
+	})
+}
+
+func TestRejectedTokenIsReplacedOnce(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		w.burst("/", http.StatusOK)
+		w.change(func() { clear(w.valid) })
+		w.burst("/", http.StatusOK)
+		w.wantRequests(2)
+		// A 401 for the old token may arrive after its replacement.
+		if !w.f.secrets["token"].tokens.replace(w.Context(), "token-1") {
+			w.Error("a late request is not repeated")
+		}
+		w.wantRequests(2)
+	})
+}
+
+func TestOriginThatRejectsEveryTokenCausesFewRenewals(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(time.Second) {
+			w.burst("/private", http.StatusUnauthorized)
+		}
+		w.wantRequests(1 + rejectionBurst + 5)
+		w.change(func() { w.answer = "503 down" })
+		time.Sleep(rejectionInterval)
+		w.burst("/private", http.StatusUnauthorized)
+		w.burst("/", http.StatusOK) // with the token that was kept
+	})
+}
+
+func TestTokenRequestsBackOff(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		w.burst("/", http.StatusOK)
+		w.change(func() { w.answer = `503 {"access_token": "hunter2", "error": "Not hunter2"}` })
+		time.Sleep(80 * time.Second)
+		w.burst("/", http.StatusOK) // a failed renewal leaves the old token
+		time.Sleep(20 * time.Second)
+		for range 600 {
+			const want = "fetch https://api.test: get an OAuth token for secret token: the token URL answered 503"
+			if _, err := w.get("/"); err == nil || err.Error() != want {
+				w.Fatal(err)
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		w.wantRequests(10)
+		w.change(func() { w.answer = "" })
+		time.Sleep(maxTokenBackoff)
+		w.burst("/", http.StatusOK)
+	})
+}
+
+func TestTokenOutlivesTheLoadThatAskedForIt(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		r := FetchRequest{URL: apiOrigin, Header: http.Header{"Authorization": {"{{secret:token}}"}}, Timeout: tokenDelay / 2}
+		if _, err := w.f.Begin().Do(w.Context(), r); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "timeout of 50ms") {
+			w.Error(err)
+		}
+		w.burst("/", http.StatusOK)
+		w.wantRequests(1)
+	})
+}
+
+func TestForwardedRequestIsRepeatedWithANewToken(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		w.burst("/", http.StatusOK)
+		for _, tt := range []struct {
+			length int64
+			status int
+			body   string
+		}{{4, http.StatusOK, "body"}, {-1, http.StatusUnauthorized, ""}} { // a stream cannot be sent again
+			w.change(func() { clear(w.valid) })
+			req := &http.Request{Method: http.MethodPost, Header: http.Header{}, ContentLength: tt.length, Body: io.NopCloser(strings.NewReader("body"))}
+			resp, err := w.f.Forward(w.Context(), req, "/")
+			if err != nil {
+				w.Fatal(err)
+			}
+			if body, _ := io.ReadAll(resp.Body); resp.StatusCode != tt.status || string(body) != tt.body {
+				w.Errorf("length %d: got %d %q", tt.length, resp.StatusCode, body)
+			}
+		}
+		w.wantRequests(3)
+	})
+}
+
+func TestTokenURLFollowsTheRules(t *testing.T) {
+	login, api := forbidden(t), forbidden(t)
+	for reason, change := range map[string]func(*FetchConfig){
+		"loader.allow.http":             func(c *FetchConfig) { c.Origins = []string{api} },
+		"loader.allow.networks":         func(c *FetchConfig) { c.Networks = nil },
+		"loader.secrets.client.origins": func(c *FetchConfig) { c.Secrets["client"] = FetchSecret{Value: "password", Origins: []string{api}} },
+	} {
+		c := FetchConfig{Origins: []string{login, api}, Networks: loopback, Secrets: map[string]FetchSecret{
+			"client": {Value: "password"},
+			"token":  {OAuth: &OAuth{TokenURL: login, ClientID: "app", ClientSecret: "{{secret:client}}"}},
+		}}
+		change(&c)
+		f := newFetcher(t, c)
+		_ = mustFail(t, f, FetchRequest{URL: api, Header: http.Header{"Authorization": {"{{secret:token}}"}}}, reason)
+		_ = mustFail(t, f, FetchRequest{URL: api + "?t={{secret:token}}"}, "only in a header")
+	}
+}
+
+func TestPrivateKeyCannotBeSent(t *testing.T) {
+	origin := forbidden(t)
+	f := newFetcher(t, FetchConfig{Origins: []string{origin}, Networks: loopback, TLS: FetchTLS{Secrets: TLSSecrets{Cert: "cert"}},
+		Secrets: map[string]FetchSecret{"cert": {Value: "-----BEGIN PRIVATE KEY-----\n"}}})
+	_ = mustFail(t, f, FetchRequest{URL: origin + "?key={{secret:cert}}"}, `secret "cert"`)
+}
