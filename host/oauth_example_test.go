@@ -18,8 +18,9 @@ func TestOAuthExampleSharesAndRenewsItsToken(t *testing.T) {
 		switch {
 		case r.URL.Path == "/token" && r.PostFormValue("client_secret") == "example-secret":
 			valid.Store(issued.Add(1))
-			_, _ = fmt.Fprintf(w, `{"access_token":"%d"}`, valid.Load())
-		case r.Header.Get("Authorization") == fmt.Sprint("Bearer ", valid.Load()):
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = fmt.Fprintf(w, `{"access_token":"token-%d"}`, valid.Load())
+		case r.Header.Get("Authorization") == fmt.Sprint("Bearer token-", valid.Load()):
 			_, _ = fmt.Fprint(w, "{}")
 		default:
 			w.WriteHeader(http.StatusUnauthorized)

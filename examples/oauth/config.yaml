@@ -10,14 +10,16 @@ namespaces:
   users:
     ttl: 5m
     loader:
-      js:
-        file: users.ts
-        state: pooled # keeps the token between calls
+      js: { file: users.ts }
       settings:
         api: ${API_URL:-http://127.0.0.1:8081}
-        client: ${CLIENT_ID:-cocache}
       secrets:
         client-secret: { value: "${CLIENT_SECRET:-example-secret}" }
+        token:
+          oauth:
+            token-url: ${API_URL:-http://127.0.0.1:8081}/token
+            client-id: ${CLIENT_ID:-cocache}
+            client-secret: "{{secret:client-secret}}"
       allow:
         http: ["${API_URL:-http://127.0.0.1:8081}"]
         networks: [127.0.0.0/8] # only needed for an API on this machine

@@ -66,6 +66,27 @@ limits:
     constant: loaders/capability.maxPlaceholders
     scope: request
     beyond: The request fails.
+  - name: Different places of masked secrets that a link can be followed from
+    constant: loaders/capability.maxEchoes
+    scope: call
+    beyond: Further links are sent with their masks.
+  - name: Masked secrets in one body that a link can be followed from
+    constant: loaders/capability.maxLabeled
+    scope: response
+    beyond: A later link is sent with its asterisks, unless an earlier one has the same parameter.
+  - name: Duration of a request for an OAuth token
+    constant: loaders/capability.tokenTimeout
+    scope: request
+    beyond: The request fails.
+  - name: Size of an OAuth token
+    constant: loaders/capability.maxTokenBytes
+    unit: bytes
+    scope: secret
+    beyond: Requests that need the token fail. So do those with a token of fewer than six bytes.
+  - name: Renewals of an OAuth token in a row after a 401
+    constant: loaders/capability.rejectionBurst
+    scope: secret, namespace and instance
+    beyond: The loader gets the 401. One more renewal is allowed every 10 s.
   - name: Window of a zstd response
     constant: loaders/internal/contentcoding.maxZstdWindow
     unit: bytes
