@@ -119,9 +119,10 @@ func TestDependentDoesNotReturnWhenItsInputIsClosed(t *testing.T) {
 		a.derived.get(t, "k")
 		withoutInput().expectFrom(t, "k", "of old", cache.FromL1)
 
+		closedEarlier := withoutInput() // opening the input under its old generation would invalidate it
 		w.withGeneration(a.input, 1)
 		synctest.Wait()
-		if found, err := withoutInput().Peek(ctx, "k"); err != nil || found.Kind == cache.Value {
+		if found, err := closedEarlier.Peek(ctx, "k"); err != nil || found.Kind == cache.Value {
 			t.Errorf("got %q, %v", found.Value, err)
 		}
 	})

@@ -99,8 +99,9 @@ func TestGuardEndsExactlyWithWhatItWatches(t *testing.T) {
 func TestGuardEndsWhenTheHistoryCannotTell(t *testing.T) {
 	forgetBumps := func() {
 		other := NewTable()
-		for range historySize {
-			other.Bump("k")
+		keys := neighbors(other, "k", 2) // in turns, so that each record points to the one before it
+		for i := range historySize {
+			other.Bump(keys[i%2])
 		}
 	}
 	forgetPrefixes := func(table *Table) {

@@ -80,11 +80,15 @@ func (t tree) switchScript(f *fence, name string) ([]insertion, error) {
 	if err != nil {
 		return nil, err
 	}
-	variable := regexp.MustCompile(`//go:embed ` + regexp.QuoteMeta(script) + `\n\t(\w+) +string\n`)
+	variable := regexp.MustCompile(`//go:embed ` + regexp.QuoteMeta(script) + `\n\t(\w+) +string\n(?:\t(\w+) += withIncludes\()?`)
 	for goName, source := range files {
 		if match := variable.FindStringSubmatch(source); match != nil {
 			file, err := parseGo(goName, source)
-			text := fmt.Sprintf("\nfunc init() { if activeMutation == %q { %s = %q } }\n", f.file, match[1], f.patched[name])
+			assignment := fmt.Sprintf("%s = %q", match[1], f.patched[name])
+			if match[2] != "" { // that variable has been derived from the original by then
+				assignment = fmt.Sprintf("%s = withIncludes(%q)", match[2], f.patched[name])
+			}
+			text := fmt.Sprintf("\nfunc init() { if activeMutation == %q { %s } }\n", f.file, assignment)
 			return []insertion{{file, len(source), text}}, err
 		}
 	}

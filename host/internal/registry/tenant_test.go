@@ -17,6 +17,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/runtime/cache"
+	entryformat "github.com/cocache/cocache/runtime/entry"
 )
 
 // reading defines a cache that returns the value of another one, and depends on it.
@@ -149,7 +150,12 @@ func TestEntryOfAFormerInputIsNotServedAfterItsDeployment(t *testing.T) {
 		if err := (deployTarget{f.entry("shop/deployable")}).Activate(f.Context(), deploy.Release{Generation: 1}); err != nil {
 			f.Fatal(err)
 		}
+		storage := f.entry("shop/deployable").name
 		idle()
+		// A generation is not recorded if it rises while no instance has the namespace open.
+		if err := f.opts.Redis.TransientNamespace(storage, entryformat.NewNodeID()).RecordGeneration(f.Context(), 0, 0); err != nil {
+			f.Fatal(err)
+		}
 		f.want("after", f.read("shop/pages", "k"), "new")
 	})
 }
