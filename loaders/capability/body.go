@@ -49,6 +49,7 @@ func (b *FetchBudget) readBody(ctx context.Context, resp *http.Response) ([]byte
 	}
 	resp.Header.Del("Content-Encoding")
 	resp.Header.Del("Content-Length")
+	resp.Uncompressed = true
 	return body, nil
 }
 

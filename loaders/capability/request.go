@@ -60,6 +60,10 @@ type FetchResponse struct {
 	Trailer http.Header
 	// StatusText is the reason phrase of the status line.
 	StatusText string
+	// Proto is the version of HTTP, such as "HTTP/2.0".
+	Proto string
+	// Uncompressed reports that Body was decoded, and that Header has lost Content-Encoding and Content-Length.
+	Uncompressed bool
 	// Redirected reports whether at least one redirect was followed.
 	Redirected bool
 	// Held replaces Body in a JS worker, if the service has kept the body.
@@ -206,7 +210,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 	}
 	_, reason, _ := strings.Cut(resp.Status, " ")
 	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url.Href(true), Header: resp.Header, Body: body,
-		Trailer: trailersOf(resp)}, nil, nil
+		Trailer: trailersOf(resp), Proto: resp.Proto, Uncompressed: resp.Uncompressed}, nil, nil
 }
 
 // advise adds a remedy to the error of a request that got no response. It is one that the loader's owner may apply.
