@@ -110,7 +110,7 @@ func (r *Report) describe(module []byte) {
 	for _, f := range m.Imports {
 		name := f.Module + "." + f.Name
 		r.Imports = append(r.Imports, name)
-		if setting := neededBy(name); setting != "" {
+		if setting := neededBy(name); setting != "" && !slices.Contains(r.Wants, setting) {
 			r.Wants = append(r.Wants, setting)
 		}
 	}
@@ -119,7 +119,7 @@ func (r *Report) describe(module []byte) {
 // neededBy is the setting that an import depends on.
 func neededBy(function string) string {
 	switch function {
-	case "cocache.fetch", "extism:host/env.http_request":
+	case "cocache.fetch", "cocache.fetch_with", "extism:host/env.http_request":
 		return "loader.allow.http"
 	case "cocache.query":
 		return "loader.allow.databases"

@@ -195,6 +195,10 @@ func inspectImports(m *gate.Module) error {
 	offers := slices.Concat(hostcall.Offers(), extism.Offers())
 	for _, f := range m.Imports {
 		i := slices.IndexFunc(offers, func(o gate.Function) bool { return o.Module == f.Module && o.Name == f.Name })
+		if i < 0 && f.Module == abi.HostModule {
+			return fmt.Errorf("the module imports the function %s, which needs a newer release of cocache; "+
+				"upgrade cocache, or rebuild the module with this release's SDK", loader.Clean(f.Module+"."+f.Name))
+		}
 		if i < 0 {
 			return fmt.Errorf("the module imports the function %s, which the host does not provide; only cocache, WASI preview 1 and Extism functions are available", loader.Clean(f.Module+"."+f.Name))
 		}

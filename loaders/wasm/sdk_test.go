@@ -42,6 +42,9 @@ import (
 //	deadline       when the call ends, in milliseconds since 1970
 //	type           "x", as image/png
 //	respond/<word> status 418 with the word in a header; not stored if the word is "once"
+//	impatient/<url> status and Location of a request with a timeout of 200 ms, or "fallback"
+//	follow/<url>   the same without a timeout; also manual/<url> and error/<url>, for those redirect modes
+//	grpc/<s><url>  gRPC status and body of a health check for the service with the one-letter name s
 //	short          in a batch only, and not in C: there is no result for it
 //	forgotten      in a batch only, and only in Go: the zero Result
 

@@ -47,6 +47,12 @@ func TestWasmBindgenIsRefusedWithRemedy(t *testing.T) {
 	}
 }
 
+func TestImportOfNewerReleaseIsRefusedWithRemedy(t *testing.T) {
+	module := good()
+	module.imports = []imported{{module: "cocache", name: "teleport"}}
+	wantRefusal(t, module.bytes(), "cocache.teleport, which needs a newer release of cocache")
+}
+
 func TestStrippedRustPanicSaysHowToGetAStack(t *testing.T) {
 	l := mustOpen(t, Spec{Module: built(t, "rust"), Capabilities: quiet()})
 	_, err := l.Load(t.Context(), loader.Request{Key: "crash"})

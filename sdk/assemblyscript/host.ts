@@ -15,6 +15,7 @@ import {
   VALUE_TEXT,
   hostClose,
   hostFetch,
+  hostFetchWith,
   hostGet,
   hostInfo,
   hostLog,
@@ -26,6 +27,7 @@ import {
   hostSecret,
   hostSetting,
   hostTraceparent,
+  hostTrailers,
 } from "./abi";
 import { bytes, text } from "./text";
 
@@ -96,13 +98,45 @@ export function fetch(url: string, init: Init = {}): Response {
 
 /** Starts a request and returns at once, so that several can run concurrently. */
 export function startFetch(url: string, init: Init = {}): Pending {
+  const request = encodeRequest(url, init);
+  return new Pending(hostFetch(request.dataStart, request.byteLength));
+}
+
+/** Init with further options. A module that uses them needs cocache 0.6.0. */
+export class FetchOptions extends Init {
+  /** Unless it is 0, the request fails with ERR_DEADLINE after this many milliseconds, and the load continues. */
+  timeout: u32 = 0;
+  /** "follow", "manual" to get the redirecting response, or "error". */
+  redirect: string = "follow";
+}
+
+/** Like fetch, with further options. The response also has its trailers. */
+export function fetchWith(url: string, options: FetchOptions = {}): Response {
+  return startFetchWith(url, options).response();
+}
+
+/** Like startFetch, with further options. The response also has its trailers. */
+export function startFetchWith(url: string, options: FetchOptions = {}): Pending {
+  const request = encodeRequest(url, options);
+  const lines = bytes(headLine(`timeout-ms: ${options.timeout}`) + headLine(`redirect: ${options.redirect}`));
+  const handle = hostFetchWith(request.dataStart, request.byteLength, lines.dataStart, lines.byteLength);
+  return new Pending(handle, readTrailers);
+}
+
+function readTrailers(handle: i32): string[][] {
+  const lines = new Uint8Array(hostTrailers(handle, 0, 0));
+  hostTrailers(handle, lines.dataStart, lines.byteLength);
+  return fields(String.UTF8.decode(lines.buffer).split("\n"));
+}
+
+function encodeRequest(url: string, init: Init): Uint8Array {
   let head = headLine(`${init.method} ${url}`);
   for (let i = 0; i < init.headers.length; i++) head += headLine(`${init.headers[i][0]}: ${init.headers[i][1]}`);
   const h = bytes(head + "\n");
   const request = new Uint8Array(h.byteLength + init.body.byteLength);
   request.set(h);
   request.set(init.body, h.byteLength);
-  return new Pending(hostFetch(request.dataStart, request.byteLength));
+  return request;
 }
 
 // A carriage return does not end a line, so a key that is part of one cannot add a header.
@@ -112,16 +146,21 @@ function headLine(line: string): string {
 
 /** A request that the host performs. The end of the call ends it too. */
 export class Pending {
-  constructor(private handle: i32) {}
+  constructor(private handle: i32, private trailersOf: ((handle: i32) => string[][]) | null = null) {}
 
   /** Waits for the response. */
   response(): Response {
     const size = this.handle < 0 ? this.handle : hostInfo(this.handle, 0, 0);
-    if (size < 0) return new Response(size);
+    if (size < 0) {
+      hostClose(this.handle);
+      return new Response(size);
+    }
     const head = new Uint8Array(size);
     hostInfo(this.handle, head.dataStart, size);
     const r = new Response(0);
     readHead(r, String.UTF8.decode(head.buffer));
+    const trailersOf = this.trailersOf; // a parameter, so that a module without options does not import it
+    if (trailersOf) r.trailers = trailersOf(this.handle);
     r.body = readAll("fetch", this.handle);
     return r;
   }
@@ -133,10 +172,25 @@ function readHead(r: Response, head: string): void {
   const blank = lines[0].indexOf(" ");
   r.status = I32.parseInt(lines[0].substring(0, blank));
   r.url = lines[0].substring(blank + 1);
-  for (let i = 1; i < lines.length - 1; i++) {
+  r.headers = fields(lines.slice(1));
+}
+
+// The last line is empty.
+function fields(lines: string[]): string[][] {
+  const pairs: string[][] = [];
+  for (let i = 0; i < lines.length - 1; i++) {
     const colon = lines[i].indexOf(": ");
-    r.headers.push([lines[i].substring(0, colon), lines[i].substring(colon + 2)]);
+    pairs.push([lines[i].substring(0, colon), lines[i].substring(colon + 2)]);
   }
+  return pairs;
+}
+
+function firstField(pairs: string[][], name: string): string | null {
+  const wanted = name.toLowerCase();
+  for (let i = 0; i < pairs.length; i++) {
+    if (pairs[i][0].toLowerCase() == wanted) return pairs[i][1];
+  }
+  return null;
 }
 
 /** An HTTP response, or why there is none. */
@@ -147,6 +201,8 @@ export class Response {
   url: string = "";
   /** Pairs of a name and a value. */
   headers: string[][] = [];
+  /** Like headers. Only fetchWith and startFetchWith return them. */
+  trailers: string[][] = [];
   /** @hidden */ body: Uint8Array = new Uint8Array(0);
 
   constructor(
@@ -166,11 +222,12 @@ export class Response {
 
   /** The first header of that name, null when there is none. */
   header(name: string): string | null {
-    const wanted = name.toLowerCase();
-    for (let i = 0; i < this.headers.length; i++) {
-      if (this.headers[i][0].toLowerCase() == wanted) return this.headers[i][1];
-    }
-    return null;
+    return firstField(this.headers, name);
+  }
+
+  /** The first trailer of that name, such as grpc-status; null when there is none. */
+  trailer(name: string): string | null {
+    return firstField(this.trailers, name);
   }
 
   /** The body. It throws when there is no response, so that a failure is never taken for an empty body. */

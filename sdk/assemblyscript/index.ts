@@ -38,6 +38,7 @@ export {
   VALUE_TEXT,
 } from "./abi";
 export {
+  FetchOptions,
   Init,
   Pending,
   QueryError,
@@ -45,6 +46,7 @@ export {
   SqlValue,
   Table,
   fetch,
+  fetchWith,
   get,
   header,
   log,
@@ -54,6 +56,7 @@ export {
   secret,
   setting,
   startFetch,
+  startFetchWith,
   traceparent,
 } from "./host";
 export { bytes, text } from "./text";

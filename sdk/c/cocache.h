@@ -125,6 +125,9 @@ int32_t cocache_traceparent(void *buf, uint32_t buf_size);
 /* Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting. */
 COCACHE_IMPORT(fetch)
 int32_t cocache_fetch(const void *request, uint32_t request_size);
+/* Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. Needs cocache 0.6.0. */
+COCACHE_IMPORT(fetch_with)
+int32_t cocache_fetch_with(const void *request, uint32_t request_size, const void *options, uint32_t options_size);
 /* Reads a key of another namespace and returns a handle. */
 COCACHE_IMPORT(get)
 int32_t cocache_get(const void *ns, uint32_t ns_size, const void *key, uint32_t key_size);
@@ -134,6 +137,12 @@ int32_t cocache_query(const void *database, uint32_t database_size, const void *
 /* Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 COCACHE_IMPORT(info)
 int32_t cocache_info(int32_t handle, void *buf, uint32_t buf_size);
+/* Waits for a fetch, and returns its trailers as lines of `name: value\n`. Needs cocache 0.6.0. */
+COCACHE_IMPORT(trailers)
+int32_t cocache_trailers(int32_t handle, void *buf, uint32_t buf_size);
+/* Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. Needs cocache 0.6.0. */
+COCACHE_IMPORT(details)
+int32_t cocache_details(int32_t handle, void *buf, uint32_t buf_size);
 /* Reads the next bytes of a body or value and returns their count, or 0 at the end. */
 COCACHE_IMPORT(read)
 int32_t cocache_read(int32_t handle, void *buf, uint32_t buf_size);
@@ -376,6 +385,40 @@ static inline int32_t cocache_status(int32_t handle) {
   cocache_info(handle, head, (uint32_t)size);
   for (; *head != ' '; head++) status = 10 * status + *head - '0';
   return status;
+}
+
+/* cocache_start_fetch is cocache_fetch with options, and needs cocache 0.6.0. After timeout_ms, unless
+ * that is 0, the request fails with COCACHE_ERR_DEADLINE and the load continues. redirect is "follow",
+ * "manual" or "error". It traps if memory is exhausted. */
+static inline int32_t cocache_start_fetch(const void *request, uint32_t size, uint32_t timeout_ms, const char *redirect) {
+  cocache_buffer options = {0, 0, 0};
+  uint8_t digits[10];
+  for (int i = 9; i >= 0; i--, timeout_ms /= 10) digits[i] = (uint8_t)('0' + timeout_ms % 10);
+  cocache_add(&options, cocache_text("timeout-ms: "));
+  cocache_add(&options, cocache_slice(digits, sizeof digits));
+  cocache_add(&options, cocache_text("\nredirect: "));
+  cocache_add(&options, cocache_text(redirect));
+  return cocache_fetch_with(request, size, options.ptr, options.len);
+}
+
+/* cocache_field waits for a fetch, and finds the first header or trailer with a name in any letter case.
+ * Pass cocache_info or cocache_trailers as lines. It returns 0, COCACHE_ERR_NOT_FOUND or the fetch's error. */
+static inline int32_t cocache_field(int32_t (*lines)(int32_t, void *, uint32_t), int32_t handle, const char *name,
+                                    cocache_bytes *value) {
+  int32_t size = handle < 0 ? handle : lines(handle, NULL, 0);
+  if (size < 0) return size;
+  uint8_t *text = (uint8_t *)cocache_new((uint32_t)size);
+  if (!text) return COCACHE_ERR_LIMIT;
+  lines(handle, text, (uint32_t)size);
+  for (uint8_t *line = text, *end; line < text + size; line = end + 1) {
+    for (end = line; *end != '\n';) end++;
+    const char *rest = name;
+    for (; *rest && line < end && (*line | 32) == (*rest | 32); line++) rest++;
+    if (*rest || *line != ':') continue;
+    *value = cocache_slice(line + 2, (uint32_t)(end - line - 2));
+    return 0;
+  }
+  return COCACHE_ERR_NOT_FOUND;
 }
 
 /* From here on: frames. Bytes are copied one by one where they may not be

@@ -307,12 +307,18 @@ mod host {
         pub fn traceparent(buf: *mut u8, buf_size: usize) -> i32;
         /// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting.
         pub fn fetch(request: *const u8, request_size: usize) -> i32;
+        /// Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. Needs cocache 0.6.0.
+        pub fn fetch_with(request: *const u8, request_size: usize, options: *const u8, options_size: usize) -> i32;
         /// Reads a key of another namespace and returns a handle.
         pub fn get(ns: *const u8, ns_size: usize, key: *const u8, key_size: usize) -> i32;
         /// Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.
         pub fn query(database: *const u8, database_size: usize, sql: *const u8, sql_size: usize, params: *const u8, params_size: usize) -> i32;
         /// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
         pub fn info(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
+        /// Waits for a fetch, and returns its trailers as lines of `name: value\n`. Needs cocache 0.6.0.
+        pub fn trailers(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
+        /// Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. Needs cocache 0.6.0.
+        pub fn details(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
         /// Reads the next bytes of a body or value and returns their count, or 0 at the end.
         pub fn read(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
         /// Closes a handle. All handles are closed when the call ends.
@@ -408,18 +414,18 @@ impl<'a, T: AsRef<str> + ?Sized> From<&'a T> for Request<'a> {
 
 /// A `Request`, or a URL as a `String` or a reference to any text.
 pub trait Fetchable {
-    fn start_fetch(self) -> std::result::Result<Pending, HostError>;
+    fn encode(self) -> Vec<u8>;
 }
 
 impl<'a, T: Into<Request<'a>>> Fetchable for T {
-    fn start_fetch(self) -> std::result::Result<Pending, HostError> {
-        send(self.into())
+    fn encode(self) -> Vec<u8> {
+        encode_request(self.into())
     }
 }
 
 impl Fetchable for String {
-    fn start_fetch(self) -> std::result::Result<Pending, HostError> {
-        send(Request::from(&self))
+    fn encode(self) -> Vec<u8> {
+        encode_request(Request::from(&self))
     }
 }
 
@@ -446,10 +452,62 @@ pub fn fetch(request: impl Fetchable) -> std::result::Result<Response, HostError
 
 /// Starts a request and returns at once, so that several can run concurrently.
 pub fn start_fetch(request: impl Fetchable) -> std::result::Result<Pending, HostError> {
-    request.start_fetch()
+    let frame = request.encode();
+    let handle = unsafe { host::fetch(frame.as_ptr(), frame.len()) };
+    checked(handle).map(|_| Pending(handle))
 }
 
-fn send(r: Request) -> std::result::Result<Pending, HostError> {
+/// What to do with a response that points elsewhere.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub enum Redirect {
+    #[default]
+    Follow,
+    /// Return that response.
+    Manual,
+    /// Fail with `ERR_FAILED`.
+    Error,
+}
+
+/// The options of one request. A module that uses them needs cocache 0.6.0.
+#[derive(Debug, Default, Clone)]
+pub struct FetchOptions {
+    timeout_ms: u32,
+    redirect: Redirect,
+}
+
+impl FetchOptions {
+    /// No timeout, and redirects are followed.
+    pub fn new() -> FetchOptions {
+        FetchOptions::default()
+    }
+
+    /// Limits the request with its redirects and the response's body, to at least a millisecond.
+    /// The request then fails with `HostError(ERR_DEADLINE)`, and the load continues.
+    pub fn timeout(self, timeout: Duration) -> FetchOptions {
+        FetchOptions { timeout_ms: milliseconds(timeout).max(1), ..self }
+    }
+
+    /// Sets the redirect mode.
+    pub fn redirect(self, redirect: Redirect) -> FetchOptions {
+        FetchOptions { redirect, ..self }
+    }
+}
+
+/// `fetch` with options.
+pub fn fetch_with(request: impl Fetchable, options: FetchOptions) -> std::result::Result<Response, HostError> {
+    start_fetch_with(request, options)?.response()
+}
+
+/// `start_fetch` with options.
+pub fn start_fetch_with(request: impl Fetchable, options: FetchOptions) -> std::result::Result<Pending, HostError> {
+    let frame = request.encode();
+    let redirect = ["follow", "manual", "error"][options.redirect as usize];
+    let lines = format!("timeout-ms: {}\nredirect: {redirect}\n", options.timeout_ms);
+    let handle = unsafe { host::fetch_with(frame.as_ptr(), frame.len(), lines.as_ptr(), lines.len()) };
+    checked(handle).map(|_| Pending(handle))
+}
+
+fn encode_request(r: Request) -> Vec<u8> {
     let method = if r.method.is_empty() { "GET" } else { r.method };
     // A carriage return does not end a line, so a key that is part of one cannot add a header.
     let line = |text: String| text.replace('\n', "\r") + "\n";
@@ -457,9 +515,12 @@ fn send(r: Request) -> std::result::Result<Pending, HostError> {
     for (name, value) in r.headers {
         frame += &line(format!("{name}: {value}"));
     }
-    let frame = [frame.as_bytes(), b"\n", r.body].concat();
-    let handle = unsafe { host::fetch(frame.as_ptr(), frame.len()) };
-    checked(handle).map(|_| Pending(handle))
+    [frame.as_bytes(), b"\n", r.body].concat()
+}
+
+/// Reads lines of `name: value`.
+fn fields(lines: std::str::Lines) -> Vec<(String, String)> {
+    lines.filter_map(|line| line.split_once(": ")).map(|(n, v)| (n.to_string(), v.to_string())).collect()
 }
 
 /// A request or a read that the host performs. It ends when it is dropped.
@@ -474,12 +535,20 @@ impl Pending {
         Ok(Response {
             status: status.parse().unwrap_or_default(),
             url: url.to_string(),
-            headers: lines
-                .filter_map(|line| line.split_once(": "))
-                .map(|(n, v)| (n.to_string(), v.to_string()))
-                .collect(),
+            headers: fields(lines),
             body: self.read_all()?,
         })
+    }
+
+    /// Waits for the response, and returns its trailers. Call it before `response`. A module that uses it
+    /// needs cocache 0.6.0.
+    pub fn trailers(&self) -> std::result::Result<Vec<(String, String)>, HostError> {
+        Ok(fields(text(|buf, size| unsafe { host::trailers(self.0, buf, size) })?.lines()))
+    }
+
+    /// Like `trailers`, for the first one with this name in any letter case, such as `grpc-status`.
+    pub fn trailer(&self, name: &str) -> std::result::Result<Option<String>, HostError> {
+        Ok(self.trailers()?.into_iter().find(|(n, _)| n.eq_ignore_ascii_case(name)).map(|(_, value)| value))
     }
 
     fn read_all(self) -> std::result::Result<Vec<u8>, HostError> {

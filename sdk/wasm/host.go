@@ -95,7 +95,11 @@ type Request struct {
 
 // Pending is a request or a read that the host performs. Close it when its
 // bytes are not wanted; the end of the call closes it too.
-type Pending struct{ handle int32 }
+type Pending struct {
+	handle int32
+	// complete is nil without options, so that such a module imports nothing that older releases lack.
+	complete func(*Pending, *Response) error
+}
 
 // Response is a whole HTTP response.
 type Response struct {
@@ -103,6 +107,13 @@ type Response struct {
 	URL    string // the one that answered, after redirects
 	Header [][2]string
 	Body   []byte
+
+	// Only FetchWith and StartFetchWith set the remaining fields.
+
+	Trailer      [][2]string // has Grpc-Status after a gRPC call
+	StatusText   string      // such as "Not Found"
+	Proto        string      // such as "HTTP/2.0"
+	Uncompressed bool        // the host has decoded Body, and removed Content-Encoding and Content-Length
 }
 
 // Fetch performs a request.
@@ -123,7 +134,7 @@ func StartFetch(r Request) (*Pending, error) {
 	if h < 0 {
 		return nil, hostError(h)
 	}
-	return &Pending{h}, nil
+	return &Pending{handle: h}, nil
 }
 
 func (r *Request) frame() string {
@@ -132,16 +143,17 @@ func (r *Request) frame() string {
 	if method == "" {
 		method = "GET"
 	}
-	// A carriage return does not end a line, so a key that is part of one cannot add a header.
-	line := func(text string) { b.WriteString(strings.ReplaceAll(text, "\n", "\r") + "\n") }
-	line(method + " " + r.URL)
+	b.WriteString(line(method + " " + r.URL))
 	for _, h := range r.Header {
-		line(h[0] + ": " + h[1])
+		b.WriteString(line(h[0] + ": " + h[1]))
 	}
 	b.WriteByte('\n')
 	b.Write(r.Body)
 	return b.String()
 }
+
+// line ends a text. A carriage return does not end a line, so a key that is part of one cannot add a header.
+func line(text string) string { return strings.ReplaceAll(text, "\n", "\r") + "\n" }
 
 // Response waits for the response of a request.
 func (p *Pending) Response() (*Response, error) {
@@ -154,6 +166,11 @@ func (p *Pending) Response() (*Response, error) {
 	r := &Response{URL: url, Header: fields(rest)}
 	if r.Status, err = strconv.Atoi(status); err != nil {
 		return nil, ErrFailed
+	}
+	if p.complete != nil {
+		if err := p.complete(p, r); err != nil {
+			return nil, err
+		}
 	}
 	r.Body, err = io.ReadAll(p)
 	return r, err
@@ -176,7 +193,7 @@ func Get(namespace, key string) ([]byte, error) {
 	if h < 0 {
 		return nil, hostError(h)
 	}
-	p := &Pending{h}
+	p := &Pending{handle: h}
 	defer p.Close()
 	return io.ReadAll(p)
 }
@@ -199,6 +216,10 @@ func (p *Pending) Read(b []byte) (int, error) {
 	}
 	return int(n), nil
 }
+
+// Fd returns a nonblocking WASI descriptor without data, which reaches its end once Response would not wait.
+// Response stops all goroutines while it waits, so package nethttp reads this first. It needs cocache 0.6.0.
+func (p *Pending) Fd() uintptr { return uintptr(p.handle) }
 
 // Close releases the handle and cancels a request that is still running.
 func (p *Pending) Close() error {

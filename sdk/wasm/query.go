@@ -84,7 +84,7 @@ func Query(database, sql string, params ...SQLValue) (*Table, error) {
 	if h < 0 {
 		return nil, hostError(h)
 	}
-	p := &Pending{h}
+	p := &Pending{handle: h}
 	result, err := io.ReadAll(p)
 	if err := errors.Join(err, p.Close()); err != nil {
 		return nil, err

@@ -99,6 +99,7 @@ func (h *hostile) timeLimit() time.Duration { return cmp.Or(h.limit, timeLimit) 
 func quick() []string {
 	return []string{
 		"loop", "calls without a loop", "table.grow", "recursion", "memory.fill", "a value one byte over the limit", "log", "handles without end",
+		"polling a request that nobody answers",
 		"js loop", "js regular expression", "js repeat", "js recursion", "js fetch that nobody answers", "js handler loop",
 		"shared js loop", "shared js regular expression", "shared js repeat", "shared js top level that loops", "shared js regular expression a million deep",
 		"program that crashes", "program that leaves children",

@@ -24,6 +24,8 @@ const (
 	hostRead
 	hostStat
 	hostExit
+	hostFetchWith
+	hostTrailers
 	ownFunctions // are numbered from here
 )
 
@@ -39,6 +41,7 @@ func imports() []function {
 		hostClose: host("cocache.close", 1, typeI32), hostGet: host("cocache.get", 4, typeI32), hostSleep: host(wasi+"poll_oneoff", 4, typeI32),
 		hostWrite: host(wasi+"fd_write", 4, typeI32), hostYield: host(wasi+"sched_yield", 0, typeI32),
 		hostRead: host(wasi+"fd_read", 4, typeI32), hostStat: host(wasi+"path_filestat_get", 5, typeI32), hostExit: host(wasi+"proc_exit", 1),
+		hostFetchWith: host("cocache.fetch_with", 4, typeI32), hostTrailers: host("cocache.trailers", 3, typeI32),
 	}
 }
 
@@ -175,7 +178,7 @@ func wasm(name, end string, harm code, change ...func(*module)) hostile {
 }
 
 func modules() []hostile {
-	return slices.Concat(busyModules(), lyingModules(), askingModules(), commands())
+	return slices.Concat(busyModules(), lyingModules(), askingModules(), optionModules(), commands())
 }
 
 // busyModules compute, and take what memory they get.

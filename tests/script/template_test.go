@@ -26,6 +26,9 @@ func TestTemplates(t *testing.T) {
 			b := newProject(t, name)
 			b.run(t, "cocache-run loader test && cocache-run validate --offline config.yaml")
 			b.run(t, `grep -q '^  users:' config.yaml && ! grep -rIE 'greetings|PROJECT_NAME' --exclude-dir=node_modules --exclude-dir=target .`)
+			// A module without request options must run on older releases.
+			b.run(t, `! test -f loader.wasm || { cocache-run loader check loader.wasm >report && grep 'cocache\.fetch' report &&
+				! grep -E 'cocache\.(fetch_with|trailers|details)' report; }`)
 			switch name {
 			case "js", "ts":
 				b.run(t, "npm test --no-update-notifier && npm run typecheck --no-update-notifier")

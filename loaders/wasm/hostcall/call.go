@@ -14,6 +14,7 @@ package hostcall
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -35,11 +36,13 @@ type Host struct {
 
 	epoch       time.Time // what the guests' monotonic clock counts from
 	environment textList
+	handleCount *atomic.Uint32 // see addHandle
 }
 
 // NewHost makes a host of what is set in h.
 func NewHost(h Host) *Host {
 	h.epoch = time.Now()
+	h.handleCount = new(atomic.Uint32)
 	h.environment = environmentOf(h.Capabilities.Settings)
 	if h.Capabilities.Log == nil {
 		h.Capabilities.Log = slog.New(slog.DiscardHandler)
@@ -227,9 +230,10 @@ func (c *Call) output(fd uint32, b []byte) {
 	(*o).Write(b) // never fails
 }
 
-// sleep waits for d. It is cut short by the end of the call.
-func (c *Call) sleep(d time.Duration) {
-	t := time.NewTimer(d)
+// sleep waits for d. It is cut short by the end of the call or of a request, and may also return for no reason.
+func (c *Call) sleep(d time.Duration, waitingFor string) {
+	wakeup := c.handles.wakeups()
+	t := time.AfterFunc(d, wakeup.send)
 	defer t.Stop()
-	await(c, "a timer", t.C)
+	await(c, waitingFor, wakeup)
 }

@@ -71,6 +71,7 @@ var (
 	errTooManyHandles = &numberedError{abi.ErrLimit, "a call may have at most 64 requests, reads and queries open"}
 	errRequestSize    = &numberedError{abi.ErrLimit, "a request may have at most 1MiB, including its body"}
 	errRequestSyntax  = &numberedError{abi.ErrBadArgument, "a request must have a method, a URL, header lines and an empty line"}
+	errOptionsSize    = &numberedError{abi.ErrLimit, "the options of a request may have at most 16KiB"}
 	errKeySize        = &numberedError{abi.ErrLimit, "a key may have at most 64KiB"}
 	errStatementSize  = &numberedError{abi.ErrLimit, "a statement may have at most 1MiB"}
 )

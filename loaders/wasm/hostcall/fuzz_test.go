@@ -30,9 +30,14 @@ func FuzzHostCalls(f *testing.F) {
 		}
 		return b
 	}
-	f.Add(slices.Concat(call("get", 0, 5, 5, 1), call("info", 1, 100, 50), call("read", 1, 100, 3), call("close", 1)), []byte("users7"))
+	const h = stderr + 2 // the first handle
+	f.Add(slices.Concat(call("get", 0, 5, 5, 1), call("info", h, 100, 50), call("read", h, 100, 3), call("close", h)), []byte("users7"))
 	request := "GET http://" + decoy.Address(f) + "/\nA: b\n\nbody"
-	f.Add(slices.Concat(call("fetch", 0, uint16(len(request))), call("read", 1, 100, 50)), []byte(request))
+	f.Add(slices.Concat(call("fetch", 0, uint16(len(request))), call("read", h, 100, 50)), []byte(request))
+	const options = "timeout-ms: 5\nredirect: manual\nvia: http://a.invalid/\n"
+	size := uint16(len(request))
+	f.Add(slices.Concat(call("fetch_with", 0, size, size, uint16(len(options))), call("fd_fdstat_get", h, 200),
+		call("trailers", h, 200, 50), call("details", h, 200, 50)), []byte(request+options))
 	f.Add(call("fd_write", 1, 0, 1, 100), []byte("\x08\x00\x00\x00\x03\x00\x00\x00a\nb"))
 	for _, function := range all {
 		f.Add(call(function.name, slices.Repeat([]uint16{1}, len(function.params))...), []byte{})
@@ -49,6 +54,7 @@ func FuzzHostCalls(f *testing.F) {
 	f.Fuzz(func(t *testing.T, calls, content []byte) {
 		memory, _ := module.Memory().Read(0, module.Memory().Size())
 		clear(memory[copy(memory, content):])
+		host.handleCount.Store(0)
 		c := host.Begin(t.Context())
 		defer c.End()
 		defer func() {

@@ -33,6 +33,8 @@ type handle struct {
 	cancel   context.CancelFunc
 	done     chan struct{} // closed when the fields below are set
 	info     string
+	trailers string
+	details  string
 	rest     []byte // what read has not given away yet
 	err      error
 	logged   bool  // err is in the log
@@ -42,20 +44,52 @@ type handle struct {
 // handles are those of one call, which dies with them.
 type handles struct {
 	open    map[int32]*handle
-	last    int32
 	running sync.WaitGroup
+	wakeup  signal // ends the guest's sleep; see wakeups
 }
 
-func (h *handles) full() bool { return len(h.open) >= maxHandles || h.last == math.MaxInt32 }
+// signal keeps one message until it is received.
+type signal chan struct{}
 
-// add gives a handle its number.
-func (h *handles) add(x *handle) int32 {
+func (s signal) send() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}
+
+func (h *handles) wakeups() signal {
+	if h.wakeup == nil {
+		h.wakeup = make(signal, 1)
+	}
+	return h.wakeup
+}
+
+func (h *handles) full() bool { return len(h.open) >= maxHandles }
+
+// addHandle gives a handle its number, which follows those of the standard streams. Numbers continue from
+// call to call, because a goroutine of the guest may still wait for the handle of an earlier one.
+func (c *Call) addHandle(x *handle) int32 {
+	h := &c.handles
 	if h.open == nil {
 		h.open = map[int32]*handle{}
 	}
-	h.last++
-	h.open[h.last] = x
-	return h.last
+	for {
+		id := stderr + 1 + int32(c.host.handleCount.Add(1)%(1<<30))
+		if h.open[id] == nil {
+			h.open[id] = x
+			return id
+		}
+	}
+}
+
+func (h *handle) isDone() bool {
+	select {
+	case <-h.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // closeAll ends the fetches that run and waits for them.
@@ -70,36 +104,53 @@ func (h *handles) closeAll() {
 // hostFetch starts a request and does not wait for it, so that a guest can have
 // several under way.
 func hostFetch(c *Call, mem api.Memory, a []uint32) int32 {
+	return hostFetchWith(c, mem, []uint32{a[0], a[1], 0, 0})
+}
+
+func hostFetchWith(c *Call, mem api.Memory, a []uint32) int32 {
 	if c.handles.full() {
 		return c.refusal("fetch", errTooManyHandles)
 	}
 	if a[1] > maxFetch {
 		return c.refusal("fetch", errRequestSize)
 	}
+	if a[3] > maxOptions {
+		return c.refusal("fetch", errOptionsSize)
+	}
 	b, ok := mem.Read(a[0], a[1])
-	if !ok {
+	options, optionsOK := readText(mem, a[2], a[3])
+	if !ok || !optionsOK {
 		return abi.ErrBadArgument
 	}
-	size := 2 * int64(len(b)) // the text and a copy of its body
+	size := int64(2*len(b) + len(options)) // the request's text and a copy of its body
 	c.reserve(size)
 	req, ok := parseFetch(string(b))
 	if !ok {
 		c.resources.Release(size)
 		return c.refusal("fetch", errRequestSyntax)
 	}
+	if err := parseOptions(options, &req); err != nil {
+		c.resources.Release(size)
+		return c.refusal("fetch", err)
+	}
 	return c.startFetch(req, size)
 }
 
 func (c *Call) startFetch(req capability.FetchRequest, reserved int64) int32 {
-	h, budget := &c.handles, c.requests()
+	budget := c.requests()
+	wakeup := c.handles.wakeups()
 	ctx, cancel := context.WithDeadline(c.parent, c.deadline)
 	x := &handle{cancel: cancel, done: make(chan struct{}), reserved: reserved}
-	h.running.Go(func() {
+	c.handles.running.Go(func() {
+		defer wakeup.send()
 		defer close(x.done)
 		resp, err := budget.Do(ctx, req)
 		x.info, x.rest, x.err = fetchInfo(resp), resp.Body, err
+		x.trailers = headerLines(resp.Trailer)
+		x.details = fmt.Sprintf("status-text: %s\nproto: %s\nuncompressed: %t\n",
+			resp.StatusText, resp.Proto, resp.Uncompressed)
 	})
-	return h.add(x)
+	return c.addHandle(x)
 }
 
 // parseFetch reads `METHOD SP url LF (name: value LF)* LF body`.
@@ -131,10 +182,13 @@ func parseFetch(s string) (r capability.FetchRequest, ok bool) {
 // fetchInfo writes `STATUS SP final-URL LF (name: value LF)*`. The host's HTTP
 // client has refused line breaks in names and values.
 func fetchInfo(r capability.FetchResponse) string {
+	return fmt.Sprintf("%d %s\n%s", r.Status, r.URL, headerLines(r.Header))
+}
+
+func headerLines(h http.Header) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d %s\n", r.Status, r.URL)
-	for _, name := range slices.Sorted(maps.Keys(r.Header)) {
-		for _, v := range r.Header[name] {
+	for _, name := range slices.Sorted(maps.Keys(h)) {
+		for _, v := range h[name] {
 			fmt.Fprintf(&b, "%s: %s\n", name, v)
 		}
 	}
@@ -171,7 +225,7 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	c.reserve(size)
 	done := make(chan struct{})
 	close(done)
-	return c.handles.add(&handle{cancel: func() {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size})
+	return c.addHandle(&handle{cancel: func() {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size})
 }
 
 func getInfo(v capability.Read) string {
@@ -205,6 +259,22 @@ func hostInfo(c *Call, mem api.Memory, a []uint32) int32 {
 		return refused
 	}
 	return answer(mem, h.info, a[1], a[2])
+}
+
+func hostTrailers(c *Call, mem api.Memory, a []uint32) int32 {
+	h, refused := c.wait(a[0])
+	if h == nil {
+		return refused
+	}
+	return answer(mem, h.trailers, a[1], a[2])
+}
+
+func hostDetails(c *Call, mem api.Memory, a []uint32) int32 {
+	h, refused := c.wait(a[0])
+	if h == nil {
+		return refused
+	}
+	return answer(mem, h.details, a[1], a[2])
 }
 
 // hostRead gives away the next bytes, as many as there is room for.

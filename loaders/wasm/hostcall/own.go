@@ -29,9 +29,12 @@ func ownFunctions() []function {
 		fn("random", 2, hostRandom),
 		fn("traceparent", 2, hostTraceparent),
 		fn("fetch", 2, hostFetch),
+		fn("fetch_with", 4, hostFetchWith),
 		fn("get", 4, hostGet),
 		fn("query", 6, hostQuery),
 		fn("info", 3, hostInfo),
+		fn("trailers", 3, hostTrailers),
+		fn("details", 3, hostDetails),
 		fn("read", 3, hostRead),
 		fn("close", 1, hostClose),
 	}

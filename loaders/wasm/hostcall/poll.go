@@ -27,11 +27,11 @@ type subscription struct {
 	tag      uint8
 	errno    uint16
 	wait     time.Duration
+	handle   *handle // if set, the guest waits for its result
 }
 
-// pollOneoff sleeps until the first clock of the list, which is how guests
-// sleep. Of files there are the standard streams only, and they are always
-// ready.
+// pollOneoff waits for the first clock or handle of the list. That is how guests sleep, and how Go's
+// scheduler waits for requests and timers together. The standard streams are always ready.
 func pollOneoff(c *Call, mem api.Memory, a []uint32) int32 {
 	in, out, count, result := a[0], a[1], a[2], a[3]
 	if count == 0 || count > maxSubscriptions {
@@ -43,20 +43,33 @@ func pollOneoff(c *Call, mem api.Memory, a []uint32) int32 {
 	}
 	subs := make([]subscription, count)
 	first := time.Duration(math.MaxInt64)
+	waitingFor := "a timer"
 	for i := range subs {
 		subs[i] = c.subscription(list[i*subscriptionSize:])
 		first = min(first, subs[i].wait)
+		if subs[i].handle != nil {
+			waitingFor = "fetch"
+		}
 	}
-	if first > 0 {
-		c.sleep(first)
+	began := time.Now()
+	for waited := time.Duration(0); ; waited = time.Since(began) {
+		if events := eventsAfter(waited, subs); len(events) > 0 {
+			return errnoOf(mem.Write(out, events) && mem.WriteUint32Le(result, uint32(len(events)/eventSize)))
+		}
+		c.sleep(first-waited, waitingFor)
+		if c.Err() != nil { // that has also ended the requests
+			panic(errOver)
+		}
 	}
-	events := make([]byte, 0, len(subs)*eventSize)
+}
+
+func eventsAfter(waited time.Duration, subs []subscription) (events []byte) {
 	for _, s := range subs {
-		if s.wait <= first {
+		if s.wait <= waited || s.handle != nil && s.handle.isDone() {
 			events = s.appendEvent(events)
 		}
 	}
-	return errnoOf(mem.Write(out, events) && mem.WriteUint32Le(result, uint32(len(events)/eventSize)))
+	return events
 }
 
 func (c *Call) subscription(b []byte) subscription {
@@ -65,7 +78,11 @@ func (c *Call) subscription(b []byte) subscription {
 	case tagClock:
 		s.wait, s.errno = c.clockWait(b)
 	case tagFdRead, tagFdWrite:
-		if !isStdio(binary.LittleEndian.Uint32(b[16:])) {
+		fd := binary.LittleEndian.Uint32(b[16:])
+		if h := c.handles.open[int32(fd)]; h != nil && s.tag == tagFdRead {
+			s.handle = h
+			s.wait = math.MaxInt64
+		} else if !isStdio(fd) {
 			s.errno = errnoBadf
 		}
 	default:

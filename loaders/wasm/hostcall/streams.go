@@ -22,6 +22,8 @@ const (
 	maxWrite = 64 << 10
 
 	fdstatSize         = 24
+	fdstatFlagsOffset  = 2
+	flagNonblock       = 1 << 2
 	filestatSize       = 64
 	filestatTypeOffset = 16
 	fileTypeUnknown    = 0
@@ -64,6 +66,10 @@ func fdClose(_ *Call, _ api.Memory, a []uint32) int32 {
 }
 
 func fdstatGet(c *Call, mem api.Memory, a []uint32) int32 {
+	if c.handles.open[int32(a[0])] != nil { // Go polls only a descriptor that has this flag
+		stat := [fdstatSize]byte{fdstatFlagsOffset: flagNonblock}
+		return errnoOf(mem.Write(a[1], stat[:]))
+	}
 	if !isStdio(a[0]) {
 		return errnoBadf
 	}
@@ -81,6 +87,12 @@ func filestatGet(c *Call, mem api.Memory, a []uint32) int32 {
 }
 
 func fdRead(c *Call, mem api.Memory, a []uint32) int32 {
+	if h := c.handles.open[int32(a[0])]; h != nil { // it only tells whether the result is there
+		if !h.isDone() {
+			return errnoAgain
+		}
+		return errnoOf(mem.WriteUint32Le(a[3], 0))
+	}
 	if a[0] != stdin {
 		return errnoBadf
 	}

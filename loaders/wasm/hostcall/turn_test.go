@@ -57,7 +57,7 @@ func checkTurns(t *testing.T, hasAccount bool) {
 			t.Fatal("the older call does not go first")
 		}
 		time.Sleep(50 * time.Second)
-		first.sleep(time.Second)
+		first.sleep(time.Second, "a timer")
 		first.turn.charge()
 		if !continues(next) {
 			t.Fatal("a sleeping call keeps its turn")

@@ -12,6 +12,7 @@ const wasiModule = "wasi_snapshot_preview1"
 // Error numbers of WASI preview 1.
 const (
 	errnoSuccess = 0
+	errnoAgain   = 6
 	errnoBadf    = 8
 	errnoFault   = 21
 	errnoInval   = 28

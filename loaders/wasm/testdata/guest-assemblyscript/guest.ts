@@ -2,8 +2,10 @@
 
 import {
   Context,
+  ERR_DEADLINE,
   Init,
   LEVEL_INFO,
+  Response,
   Result,
   SqlValue,
   VALUE_ARRAY,
@@ -12,6 +14,7 @@ import {
   error,
   failure,
   fetch,
+  fetchWith,
   get,
   header,
   handle,
@@ -69,6 +72,9 @@ function load(key: Uint8Array, ctx: Context): Result {
     return text(rest) == "once" ? result.noStore() : result;
   }
   if (verb == "post") return post(text(rest));
+  if (verb == "impatient") return describe(fetchWith(text(rest), { timeout: 200 }));
+  if (verb == "follow" || verb == "manual" || verb == "error") return describe(fetchWith(text(rest), { redirect: verb }));
+  if (verb == "grpc") return callGRPC(rest[0], text(rest.slice(1)));
   if (verb == "log") {
     log(LEVEL_INFO, text(rest));
     return value("ok");
@@ -106,6 +112,20 @@ function fixed(key: string, ctx: Context): Result {
 
 function found(text: string | null): Result {
   return text === null ? absent() : value(text);
+}
+
+function describe(r: Response): Result {
+  if (r.failure == ERR_DEADLINE) return value("fallback");
+  if (r.failure) return error("", r.error);
+  const location = r.header("location");
+  return value(`${r.status} ${location ? location : ""}`);
+}
+
+function callGRPC(service: u8, url: string): Result {
+  const body = bytes("\0\0\0\0\x03\n\x01" + String.fromCharCode(service));
+  const r = fetchWith(url, { method: "POST", headers: [["content-type", "application/grpc"], ["te", "trailers"]], body });
+  const status = r.trailer("grpc-status");
+  return status ? value(concat(bytes(status + " "), r.bytes())) : error("", r.error);
 }
 
 // Has two requests under way at once and answers what came of them.

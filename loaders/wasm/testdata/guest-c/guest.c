@@ -157,6 +157,42 @@ static void query(cocache_answer *a, cocache_bytes sql) {
   cocache_value(a, out.ptr, out.len);
 }
 
+static void fetch_with(cocache_answer *a, cocache_bytes url, uint32_t timeout_ms, const char *redirect) {
+  cocache_buffer frame = {0}, out = {0};
+  cocache_bytes location = {0};
+  cocache_add(&frame, cocache_text("GET "));
+  cocache_add(&frame, url);
+  cocache_add(&frame, cocache_text("\n\n"));
+  int32_t handle = cocache_start_fetch(frame.ptr, frame.len, timeout_ms, redirect);
+  int32_t status = cocache_status(handle);
+  if (status == COCACHE_ERR_DEADLINE) return text(a, "fallback");
+  if (status < 0) return cocache_fail(a, status);
+  cocache_field(cocache_info, handle, "location", &location);
+  decimal(a, status);
+  cocache_add(&out, a->body);
+  cocache_add(&out, cocache_text(" "));
+  cocache_add(&out, location);
+  cocache_value(a, out.ptr, out.len);
+}
+
+/* The first byte of rest names the service, and the URL follows. */
+static void call_grpc(cocache_answer *a, cocache_bytes rest) {
+  const uint8_t message[] = {0, 0, 0, 0, 3, 0x0a, 1, rest.ptr[0]};
+  cocache_buffer frame = {0}, out = {0};
+  cocache_bytes status, body;
+  cocache_add(&frame, cocache_text("POST "));
+  cocache_add(&frame, cocache_slice(rest.ptr + 1, rest.len - 1));
+  cocache_add(&frame, cocache_text("\ncontent-type: application/grpc\nte: trailers\n\n"));
+  cocache_add(&frame, cocache_slice(message, sizeof message));
+  int32_t handle = cocache_fetch(frame.ptr, frame.len);
+  int32_t failure = cocache_field(cocache_trailers, handle, "grpc-status", &status);
+  if (failure || (failure = cocache_read_all(handle, &body))) return cocache_fail(a, failure);
+  cocache_add(&out, status);
+  cocache_add(&out, cocache_text(" "));
+  cocache_add(&out, body);
+  cocache_value(a, out.ptr, out.len);
+}
+
 static int with_rest(const cocache_request *r, cocache_answer *a) {
   cocache_bytes rest;
   if (after(r->key, "echo/", &rest)) cocache_value(a, rest.ptr, rest.len);
@@ -167,6 +203,11 @@ static int with_rest(const cocache_request *r, cocache_answer *a) {
   else if (after(r->key, "setting/", &rest)) text_of(a, cocache_setting, rest);
   else if (after(r->key, "fetch/", &rest)) read(a, request("GET ", rest, "\n\n"));
   else if (after(r->key, "post/", &rest)) post(a, rest);
+  else if (after(r->key, "impatient/", &rest)) fetch_with(a, rest, 200, "follow");
+  else if (after(r->key, "follow/", &rest)) fetch_with(a, rest, 0, "follow");
+  else if (after(r->key, "manual/", &rest)) fetch_with(a, rest, 0, "manual");
+  else if (after(r->key, "error/", &rest)) fetch_with(a, rest, 0, "error");
+  else if (after(r->key, "grpc/", &rest)) call_grpc(a, rest);
   else if (after(r->key, "get/", &rest)) read(a, cocache_get("orgs", 4, rest.ptr, rest.len));
   else if (after(r->key, "secret/", &rest)) text_of(a, cocache_secret, rest);
   else if (after(r->key, "sleep/", &rest)) sleep_ms(number(rest)), text(a, "slept");

@@ -70,6 +70,14 @@ func load(key []byte, c *guest.Context) guest.Result {
 		return fetch(rest)
 	case "post":
 		return post(rest)
+	case "impatient":
+		return fetchWith(rest, guest.FetchOptions{Timeout: 200 * time.Millisecond})
+	case "follow", "manual", "error":
+		if rest != "" {
+			return fetchWith(rest, guest.FetchOptions{Redirect: guest.Redirect(verb)})
+		}
+	case "grpc":
+		return callGRPC(rest[0], rest[1:])
 	case "get":
 		return get(rest)
 	case "secret":
@@ -164,6 +172,37 @@ func fetch(url string) guest.Result {
 		return guest.Error("", "fetch: "+err.Error())
 	}
 	return guest.Value(r.Body)
+}
+
+func fetchWith(url string, options guest.FetchOptions) guest.Result {
+	r, err := guest.FetchWith(guest.Request{URL: url}, options)
+	switch {
+	case errors.Is(err, guest.ErrDeadline):
+		return guest.Value([]byte("fallback"))
+	case err != nil:
+		return guest.Error("", err.Error())
+	}
+	return guest.Value(fmt.Appendf(nil, "%d %s", r.Status, field(r.Header, "Location")))
+}
+
+func callGRPC(service byte, url string) guest.Result {
+	r, err := guest.FetchWith(guest.Request{
+		Method: "POST", URL: url, Header: [][2]string{{"content-type", "application/grpc"}, {"te", "trailers"}},
+		Body: []byte{0, 0, 0, 0, 3, 0x0a, 1, service},
+	}, guest.FetchOptions{})
+	if err != nil {
+		return guest.Error("", err.Error())
+	}
+	return guest.Value(fmt.Appendf(nil, "%s %s", field(r.Trailer, "Grpc-Status"), r.Body))
+}
+
+func field(fields [][2]string, name string) string {
+	for _, f := range fields {
+		if f[0] == name {
+			return f[1]
+		}
+	}
+	return ""
 }
 
 // post has two requests under way at once and answers what came of them.

@@ -3,7 +3,7 @@
 #[path = "../../../../sdk/rust/cocache.rs"]
 mod cocache;
 
-use cocache::{absent, error, retry, value, Context, SqlValue};
+use cocache::{absent, error, retry, value, Context, FetchOptions, HostError, Redirect, SqlValue};
 use std::time::Duration;
 
 cocache::handle!(load);
@@ -41,6 +41,11 @@ fn with_rest(verb: &[u8], rest: &[u8]) -> cocache::Result {
         b"post" => value(post(rest)?),
         b"sleep" => sleep(rest.parse()?),
         b"fetch" => value(cocache::fetch(rest)?.body),
+        b"impatient" => value(fetch_with(rest, FetchOptions::new().timeout(Duration::from_millis(200)))?),
+        b"follow" => value(fetch_with(rest, FetchOptions::new())?),
+        b"manual" => value(fetch_with(rest, FetchOptions::new().redirect(Redirect::Manual))?),
+        b"error" => value(fetch_with(rest, FetchOptions::new().redirect(Redirect::Error))?),
+        b"grpc" => value(call_grpc(rest.as_bytes()[0], &rest[1..])?),
         b"log" => {
             cocache::log(cocache::LEVEL_INFO, rest);
             value("ok")
@@ -73,6 +78,21 @@ fn fixed(key: &[u8], context: &Context) -> cocache::Result {
         b"nonsense" => value("x").content_type("not\nprintable"),
         _ => return Err(error("", "no such key")),
     })
+}
+
+fn fetch_with(url: &str, options: FetchOptions) -> Result<String, HostError> {
+    match cocache::fetch_with(url, options) {
+        Err(HostError(cocache::ERR_DEADLINE)) => Ok("fallback".into()),
+        other => other.map(|r| format!("{} {}", r.status, r.header("location").unwrap_or_default())),
+    }
+}
+
+fn call_grpc(service: u8, url: &str) -> Result<Vec<u8>, HostError> {
+    let headers = &[("content-type", "application/grpc"), ("te", "trailers")];
+    let body = &[0, 0, 0, 0, 3, 0x0a, 1, service];
+    let call = cocache::start_fetch(cocache::Request { method: "POST", url, headers, body })?;
+    let status = call.trailer("grpc-status")?.unwrap_or_default();
+    Ok([status.as_bytes(), b" ", &call.response()?.body].concat())
 }
 
 /// Has two requests under way at once and answers what came of them.
