@@ -3,11 +3,24 @@
 //
 //	import _ "github.com/cocache/cocache/sdk/wasm/nethttp"
 //
-// A client that has a Transport of its own needs a [Transport] of this package instead.
+// A client that has a Transport of its own, or a clone of the default one, needs a [Transport] of this package instead.
+// A module that imports the package needs cocache 0.6.0.
 //
 // The host sends the requests, so its allow list, limits, TLS settings and secret placeholders apply.
-// It also follows redirects and decompresses bodies. A context or a Client.Timeout cannot end a
-// request that has started, but the loader's timeout does.
+// Redirects, cookie jars, timeouts, contexts and response trailers work as in a native program. A secret does not
+// follow a redirect to another origin. A request fails when the load that started it ends.
+//
+// What the host cannot send is an error that names the field:
+//   - Request.Trailer, a chunked Request.TransferEncoding, and a Request.Host other than the URL's
+//   - a standard Request.Method in lower case, and a path with a segment . or ..
+//   - headers that belong to the connection, such as Upgrade and Expect
+//   - TLSClientConfig, Proxy, DisableCompression and ResponseHeaderTimeout of http.DefaultTransport
+//
+// The host reads the whole response, and decodes its body even if the request has set Accept-Encoding.
+// Response.Uncompressed reports that. The default User-Agent is cocache-loader, and the default Accept is */*.
+//
+// The connections are the host's. Request.Close, httptrace and the default transport's other settings therefore have no
+// effect, and TLS, Close and TransferEncoding of a Response are not set.
 //
 // It is a separate package because net/http makes a module about three times as large.
 // TinyGo cannot compile it, because its net/http differs from Go's. Use wasm.Fetch there.

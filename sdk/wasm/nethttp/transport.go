@@ -5,12 +5,16 @@ package nethttp
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/tls"
-	"fmt"
+	"errors"
 	"io"
+	"net"
 	"net/http"
-	"net/url"
-	"runtime"
+	"os"
+	"strconv"
+	"strings"
+	"time"
 
 	"github.com/cocache/cocache/sdk/wasm"
 )
@@ -21,57 +25,141 @@ import (
 func init() {
 	if t, ok := http.DefaultTransport.(*http.Transport); ok {
 		t.TLSNextProto = map[string]func(string, *tls.Conn) http.RoundTripper{} // or HTTP/2 would register https too
-		t.RegisterProtocol("http", Transport{})
-		t.RegisterProtocol("https", Transport{})
+		t.RegisterProtocol("http", defaultTransport{t})
+		t.RegisterProtocol("https", defaultTransport{t})
+		t.DialContext = func(context.Context, string, string) (net.Conn, error) { // a clone has lost the protocols
+			return nil, errors.New("a Wasm loader has no sockets; use nethttp.Transport in place of an http.Transport")
+		}
 	}
 }
 
-// Transport sends requests through the host. The requests of several goroutines run concurrently.
+// defaultTransport refuses the settings of http.DefaultTransport that would change a result.
+type defaultTransport struct{ settings *http.Transport }
+
+func (d defaultTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	var err error
+	switch t := d.settings; {
+	case t.TLSClientConfig != nil && req.URL.Scheme == "https":
+		err = unsupported("Transport.TLSClientConfig", "set loader.fetch.tls")
+	case usesProxy(t, req):
+		err = unsupported("Transport.Proxy", "the service chooses the proxy")
+	case t.DisableCompression:
+		err = unsupported("Transport.DisableCompression", "the service decodes every body")
+	case t.ResponseHeaderTimeout != 0:
+		err = unsupported("Transport.ResponseHeaderTimeout", "set Client.Timeout")
+	default:
+		return Transport{}.RoundTrip(req)
+	}
+	closeBody(req)
+	return nil, err
+}
+
+func usesProxy(t *http.Transport, req *http.Request) bool {
+	if t.Proxy == nil {
+		return false
+	}
+	proxy, err := t.Proxy(req)
+	return proxy != nil || err != nil
+}
+
+// Transport sends requests through the host. While one waits, timers and other goroutines run.
 type Transport struct{}
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip implements http.RoundTripper. It returns when the whole response has arrived.
 func (Transport) RoundTrip(req *http.Request) (*http.Response, error) {
-	request, err := convert(req)
-	if err = cmp.Or(err, req.Context().Err()); err != nil {
+	request, err := convertRequest(req)
+	if err != nil {
 		return nil, err
 	}
-	pending, err := wasm.StartFetch(request)
+	pending, err := wasm.StartFetchWith(request, wasm.FetchOptions{Redirect: wasm.RedirectManual, Via: via(req)})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = pending.Close() }()
-	runtime.Gosched() // waiting blocks all goroutines, so the others first get to start their requests
+	file := os.NewFile(pending.Fd(), "request")
+	defer func() { _ = file.Close() }() // ends awaitEnd
+	if err := unlessCanceled(req, func() error { return awaitEnd(file) }); err != nil {
+		return nil, err
+	}
 	fetched, err := pending.Response()
+	if errors.Is(err, wasm.ErrDeadline) {
+		return nil, timeoutError{err}
+	}
 	if err != nil {
 		return nil, err
 	}
-	resp := &http.Response{
-		Status: fmt.Sprint(fetched.Status, " ", http.StatusText(fetched.Status)), StatusCode: fetched.Status,
-		Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Header: http.Header{}, Request: req.WithContext(req.Context()),
-		Body: io.NopCloser(bytes.NewReader(fetched.Body)), ContentLength: int64(len(fetched.Body)),
-	}
-	for _, field := range fetched.Header {
-		resp.Header.Add(field[0], field[1])
-	}
-	if final, err := url.Parse(fetched.URL); err == nil {
-		resp.Request.URL = final
-	}
-	return resp, nil
+	return convertResponse(fetched, req), nil
 }
 
-// convert reads and closes the body.
-func convert(req *http.Request) (request wasm.Request, err error) {
-	target := *req.URL
-	target.User = nil // http.Client has made an Authorization header of it
-	request = wasm.Request{Method: req.Method, URL: target.String()}
-	for name, values := range req.Header {
-		for _, value := range values {
-			request.Header = append(request.Header, [2]string{name, value})
+// awaitEnd parks the goroutine in Go's network poller, which waits in the host once no goroutine can run.
+// It also looks again at growing intervals, because a goroutine that only yields keeps the poller from
+// running. signal.Notify starts such a goroutine.
+func awaitEnd(file *os.File) error {
+	for interval := 5 * time.Millisecond; ; interval += interval / 2 {
+		_ = file.SetReadDeadline(time.Now().Add(interval)) // Read reports a closed file too
+		_, err := file.Read(make([]byte, 1))
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			return errors.New("the load that started the request has ended")
 		}
 	}
-	if req.Body != nil {
-		defer func() { _ = req.Body.Close() }()
-		request.Body, err = io.ReadAll(req.Body)
+}
+
+// unlessCanceled runs wait, and leaves it behind if the request is canceled first.
+func unlessCanceled(req *http.Request, wait func() error) error {
+	ctx := req.Context()
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
-	return request, err
+	done := make(chan error, 1)
+	go func() { done <- wait() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-req.Cancel: //nolint:staticcheck // http.Client and older programs still close it
+		if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) { // the context's timer is due too
+			return context.DeadlineExceeded
+		}
+		return errors.New("net/http: request canceled")
+	}
+}
+
+// timeoutError keeps the SDK's words, which the host replaces by the cause.
+type timeoutError struct{ error }
+
+func (timeoutError) Timeout() bool     { return true }
+func (timeoutError) Temporary() bool   { return true }
+func (e timeoutError) Unwrap() []error { return []error{e.error, context.DeadlineExceeded} }
+
+func convertResponse(r *wasm.Response, req *http.Request) *http.Response {
+	resp := &http.Response{
+		Status: strings.TrimSpace(strconv.Itoa(r.Status) + " " + r.StatusText), StatusCode: r.Status,
+		Proto:  cmp.Or(r.Proto, "HTTP/1.1"), // the stubs of loader test have none
+		Header: header(r.Header), Body: http.NoBody, ContentLength: -1, Uncompressed: r.Uncompressed, Request: req,
+	}
+	resp.ProtoMajor, resp.ProtoMinor, _ = http.ParseHTTPVersion(resp.Proto)
+	if len(r.Body) > 0 {
+		resp.Body = io.NopCloser(bytes.NewReader(r.Body))
+	}
+	if len(r.Trailer) > 0 {
+		resp.Trailer = header(r.Trailer)
+	}
+	if req.Method != http.MethodHead && (r.Status == http.StatusNoContent || r.Status == http.StatusNotModified) {
+		resp.ContentLength = 0
+	} else if n, err := strconv.ParseInt(resp.Header.Get("Content-Length"), 10, 64); err == nil {
+		resp.ContentLength = n
+	}
+	return resp
+}
+
+func header(fields [][2]string) http.Header {
+	h := make(http.Header, len(fields))
+	for _, field := range fields {
+		h.Add(field[0], field[1])
+	}
+	return h
 }

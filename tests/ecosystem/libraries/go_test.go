@@ -15,15 +15,11 @@ func (s suite) buildGo(t *testing.T, c libraryCase) program {
 	return s.buildGoProject(t, []libraryCase{c})
 }
 
-func (s suite) buildHTTPClient(t *testing.T, cases []libraryCase) program {
-	return s.buildGoProject(t, cases, "uses.go")
-}
-
-// buildGoProject puts cases into the Go template, with further files of testdata/frames, and builds both sides.
-func (s suite) buildGoProject(t *testing.T, cases []libraryCase, frames ...string) program {
+// buildGoProject puts cases into the Go template, with the files of testdata/frames, and builds both sides.
+func (s suite) buildGoProject(t *testing.T, cases []libraryCase) program {
 	dir := s.newProject(t, "go")
 	copyFile(t, "testdata/frames/loader.go", dir, "main.go")
-	frames = append(frames, "native.go")
+	frames := []string{"native.go"}
 	for _, c := range cases {
 		// The suffix keeps Go from taking the end of a name, as in template_js, for a build constraint.
 		servicetest.WriteFile(t, dir, c.name+"_case.go", c.source)

@@ -17,6 +17,7 @@ var all = flag.Bool("all", false, "run every case, and not only those with case:
 type suite struct {
 	binary string // cocache-run
 	origin string // URL
+	other  string // URL of a second origin, to which the first redirects
 }
 
 // A program is the same code in two forms.
@@ -28,21 +29,13 @@ type program struct {
 
 func TestLibraries(t *testing.T) {
 	t.Parallel()
-	s := suite{binary: servicetest.Build(t), origin: startOrigin(t)}
+	s := suite{binary: servicetest.Build(t), other: startOrigin(t, "")}
+	s.origin = startOrigin(t, s.other)
 	arm64 := &arm64Engine{dir: t.TempDir()}
 
-	// A module with net/http is slow to compile, so these cases share one. A key starts with its case's name.
 	t.Run("httpclient", func(t *testing.T) {
 		t.Parallel()
-		cases := selectCases(t, "testdata/httpclient/*.go")
-		p := s.buildHTTPClient(t, cases)
-		load := s.deploy(t, p)
-		for _, c := range cases {
-			for i, key := range c.keys {
-				c.keys[i] = c.name + "/" + key
-			}
-			t.Run(c.name, func(t *testing.T) { report(t, run(t, c, p, load)) })
-		}
+		s.testHTTPClient(t)
 	})
 
 	for _, kind := range []struct {

@@ -5,25 +5,24 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"strconv"
 	"testing"
 )
 
 // startOrigin returns the URL of the server that both sides fetch from. It keeps no state.
-func startOrigin(t *testing.T) string {
+// Some of its paths redirect to other.
+func startOrigin(t *testing.T, other string) string {
 	mux := http.NewServeMux()
 	mux.Handle("/files/", http.StripPrefix("/files/", http.FileServer(http.Dir("testdata/origin"))))
 	mux.HandleFunc("/echo", echo)
+	mux.HandleFunc("/echo/", echo)
 	mux.HandleFunc("POST /test.Mirror/Reflect", mirror)
-	mux.HandleFunc("/redirect/{status}", func(w http.ResponseWriter, r *http.Request) {
-		status, err := strconv.Atoi(r.PathValue("status"))
-		if err != nil {
-			http.NotFound(w, r)
-			return
-		}
-		http.Redirect(w, r, "/echo?after="+r.PathValue("status"), status)
-	})
-	server := httptest.NewServer(mux)
+	addResponsePaths(mux)
+	addRedirectPaths(mux, other)
+	server := httptest.NewUnstartedServer(mux)
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetHTTP1(true)
+	server.Config.Protocols.SetUnencryptedHTTP2(true)
+	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL
 }
@@ -47,7 +46,7 @@ func echo(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	text := fmt.Sprintf("%s %s\nHost: %s\n", r.Method, r.RequestURI, r.Host)
-	for _, name := range []string{"Authorization", "Content-Type", "Cookie", "X-Test"} {
+	for _, name := range []string{"Authorization", "Content-Type", "Cookie", "Referer", "X-Test"} {
 		for _, value := range r.Header.Values(name) {
 			text += name + ": " + value + "\n"
 		}

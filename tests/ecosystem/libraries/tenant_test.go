@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// The plan grants the origin, and leaves every limit at its default.
+// The plan grants the origins, and leaves every limit at its default.
 const serviceConfig = `
 version: 1
 listen:
@@ -21,7 +21,7 @@ listen:
 shutdown: { delay: 0s }
 deploy: { key: "%[1]x", dir: state }
 auth: { tokens: { operator: { sha256: "%[1]x", scopes: [admin] } } }
-tenants: { plans: { basic: { allow: { http: [%[2]q], networks: [127.0.0.0/8] } } } }
+tenants: { plans: { basic: { allow: { http: [%[2]q, %[3]q], networks: [127.0.0.0/8] } } } }
 `
 
 const tenantDefinition = `
@@ -29,7 +29,7 @@ plan: basic
 namespaces:
   library:
     codec: raw
-    loader: { deployable: true, settings: { origin: %[1]q }, allow: { http: [%[1]q] }, %[2]s }
+    loader: { deployable: true, settings: { origin: %[1]q }, allow: { http: [%[1]q, %[3]q] }, %[2]s }
 `
 
 var (
@@ -45,9 +45,9 @@ var (
 // If the deployment fails, its error is the outcome of every key.
 func (s suite) deploy(t *testing.T, p program) func(*testing.T, string) outcome {
 	shell := servicetest.Shell{Dir: t.TempDir(), Env: []string{"CACHE_DIRECTORY=" + t.TempDir()}}
-	config := fmt.Sprintf(serviceConfig, sha256.Sum256([]byte("operator")), s.origin)
+	config := fmt.Sprintf(serviceConfig, sha256.Sum256([]byte("operator")), s.origin, s.other)
 	service := shell.Serve(t, s.binary, servicetest.WriteFile(t, shell.Dir, "config.yaml", config))
-	token := createTenant(t, service, fmt.Sprintf(tenantDefinition, s.origin, p.options))
+	token := createTenant(t, service, fmt.Sprintf(tenantDefinition, s.origin, p.options, s.other))
 
 	deployed := repeatIfSlow(t, func() outcome {
 		cmd := exec.Command(s.binary, "deploy", "library", p.loader)
@@ -74,12 +74,13 @@ func createTenant(t *testing.T, service servicetest.Service, definition string) 
 	create := func(request, body string) string {
 		r := servicetest.Do(t, service.Admin, request, body,
 			"Authorization: Bearer operator", "Content-Type: application/yaml")
-		if r.Status != http.StatusCreated {
+		if r.Status != http.StatusCreated && r.Status != http.StatusNoContent {
 			t.Fatalf("%s: %d %s", request, r.Status, r.Body)
 		}
 		return r.Body
 	}
 	create("PUT /admin/v1/tenants/shop", definition)
+	create("PUT /admin/v1/tenants/shop/secrets/k", fmt.Sprintf(`{"value": %q}`, secretValue))
 	issued := create("POST /admin/v1/tenants/shop/tokens", "{ name: author, scopes: [read, deploy] }")
 	return servicetest.Decode[struct{ Token string }](t, issued).Token
 }
