@@ -20,6 +20,11 @@ limits:
     unit: bytes
     scope: request
     beyond: The request fails.
+  - name: Size of a request's options
+    constant: loaders/wasm/hostcall.maxOptions
+    unit: bytes
+    scope: request
+    beyond: The request fails.
   - name: Requests, reads and queries that are open at once
     constant: loaders/wasm/hostcall.maxHandles
     scope: call
