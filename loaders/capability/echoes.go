@@ -83,6 +83,10 @@ func (e *echoes) remember(at echoPlace, s secret) {
 
 // hideSecrets masks the load's secrets in a response: with placeholders in the headers, and with asterisks in the body.
 func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse) {
+	if len(b.f.secrets) > 0 {
+		disarm(r.Header)
+		disarm(r.Trailer)
+	}
 	original := r.Body // secrets may overlap, so each is searched in the bytes that arrived
 	for _, s := range b.echoes.mask() {
 		r.URL, r.StatusText = b.echoes.hideInText(s, r.URL), s.hide(r.StatusText)
@@ -108,6 +112,22 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse) {
 			}
 			b.echoes.hideInBody(s, form, original, r.Body)
 			b.f.warnings.add(ctx, "a response repeats secret "+s.name+", which is overwritten with asterisks; set expose: true if the loader must see it")
+		}
+	}
+}
+
+// disarm spoils the placeholders that an origin has written. HTTP clients send cookies, validators and
+// locations back by themselves, and an origin must not be able to ask for a secret in that way.
+func disarm(header map[string][]string) {
+	for _, values := range header {
+		for i, v := range values {
+			if strings.ContainsAny(v, "{%") {
+				v = placeholderStart().ReplaceAllString(v, "${0}_")
+			}
+			if placeholder.Names(v) != nil { // within Basic credentials
+				v = "_" + v
+			}
+			values[i] = v
 		}
 	}
 }

@@ -142,6 +142,19 @@ func TestRedirectThatTheGuestFollows(t *testing.T) {
 	}
 }
 
+func TestOriginCannotAskForASecretInAHeader(t *testing.T) {
+	origin := target(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.RequestURI+fmt.Sprint(r.Header), "hunter2") || r.Header.Get("Authorization") == basicAuth("a:hunter2") {
+			t.Errorf("the origin got %s %v", r.RequestURI, r.Header)
+		}
+		w.Header()["X-Next"] = []string{"{{secret:k}}", "%7b{secret%3ak}}", basicAuth("a:{{secret:k}}")}
+	})
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: "hunter2"}}}, origin)
+	for _, next := range mustFetch(t, f, FetchRequest{URL: origin.URL}).Header["X-Next"] {
+		mustFetch(t, f, FetchRequest{URL: origin.URL + "?next=" + next, Header: http.Header{"Authorization": {next}}})
+	}
+}
+
 func basicAuth(credentials string) string {
 	user, password, _ := strings.Cut(credentials, ":")
 	r := http.Request{Header: http.Header{}}

@@ -16,8 +16,8 @@
 //   - headers that belong to the connection, such as Upgrade and Expect
 //   - TLSClientConfig, Proxy, DisableCompression and ResponseHeaderTimeout of http.DefaultTransport
 //
-// The host reads the whole response, and decodes its body even if the request has set Accept-Encoding.
-// Response.Uncompressed reports that. The default User-Agent is cocache-loader, and the default Accept is */*.
+// The host reads and decodes the whole response. If the request has set Accept-Encoding, which must then have gzip,
+// a compressed body arrives as gzip of another size. The default User-Agent is cocache-loader, and the default Accept is */*.
 //
 // The connections are the host's. Request.Close, httptrace and the default transport's other settings therefore have no
 // effect, and TLS, Close and TransferEncoding of a Response are not set.

@@ -65,8 +65,6 @@ func checkRequest(req *http.Request, target string) error {
 		return unsupported("Request.TransferEncoding", "the service sends every body with its length")
 	case req.Header.Get("Upgrade") != "":
 		return unsupported("the Upgrade header", "it has no sockets")
-	case redirectNamesSecret(req):
-		return errors.New("the redirect's URL has a secret placeholder in its credentials")
 	}
 	return nil
 }
@@ -78,17 +76,6 @@ func unsupported(field, advice string) error {
 func isDotSegment(segment string) bool {
 	segment = strings.ReplaceAll(strings.ToLower(segment), "%2e", ".")
 	return segment == "." || segment == ".."
-}
-
-// redirectNamesSecret reports whether an origin asks for a secret. http.Client turns the credentials in a
-// Location into an Authorization header, which the host could not tell from the loader's own.
-func redirectNamesSecret(req *http.Request) bool {
-	user := req.URL.User.String()
-	if req.Response == nil || !strings.Contains(user, "%7Bsecret") && !strings.Contains(user, "%257Bsecret") {
-		return false
-	}
-	previous := req.Response.Request
-	return previous == nil || previous.URL.User.String() != user
 }
 
 // via returns the origins that have redirected to req, so that the host applies its rules on secrets.

@@ -5,6 +5,7 @@ package nethttp
 import (
 	"bytes"
 	"cmp"
+	"compress/gzip"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -88,7 +89,24 @@ func (Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	if accepted := req.Header.Get("Accept-Encoding"); accepted != "" && fetched.Uncompressed {
+		if !strings.Contains(accepted, "gzip") {
+			return nil, unsupported("an Accept-Encoding header without gzip", "remove it, because the service decodes every body")
+		}
+		encodeAgain(fetched)
+	}
 	return convertResponse(fetched, req), nil
+}
+
+// encodeAgain serves a program that asks for compression, and so expects to decode the body itself.
+func encodeAgain(r *wasm.Response) {
+	var body bytes.Buffer
+	encoder, _ := gzip.NewWriterLevel(&body, gzip.NoCompression) // nothing fails with a valid level and a Buffer
+	_, _ = encoder.Write(r.Body)
+	_ = encoder.Close()
+	r.Body = body.Bytes()
+	r.Uncompressed = false
+	r.Header = append(r.Header, [2]string{"Content-Encoding", "gzip"}, [2]string{"Content-Length", strconv.Itoa(body.Len())})
 }
 
 // awaitEnd parks the goroutine in Go's network poller, which waits in the host once no goroutine can run.

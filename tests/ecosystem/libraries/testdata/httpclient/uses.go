@@ -55,7 +55,7 @@ var uses = []use{
 	{Name: "range", run: fetching("GET", "/files/article.md", withHeader("Range", "bytes=2-9"))},
 	{Name: "own Accept-Encoding", run: func() (string, error) {
 		r, err := http.DefaultClient.Do(request("GET", "/gzip", nil, withHeader("Accept-Encoding", "gzip")))
-		if err == nil && r.Header.Get("Content-Encoding") == "gzip" {
+		if err == nil {
 			r.Body, err = gzip.NewReader(r.Body)
 		}
 		return bodyOf(r, err)
@@ -256,5 +256,5 @@ var uses = []use{
 	{Name: "secret query and another origin", Refused: "would send a secret to another origin",
 		run: seeking("GET", "/away/307?/secret?&key="+secret, "")},
 	{Name: "placeholder in a Location", Want: "[]", run: seeking("GET", "/ask/query", "")},
-	{Name: "placeholder in the credentials of a Location", Refused: "secret placeholder", run: seeking("GET", "/ask/user", "")},
+	{Name: "placeholder in the credentials of a Location", Want: "[]", run: seeking("GET", "/ask/user", "")},
 }
