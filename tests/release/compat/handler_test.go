@@ -144,7 +144,7 @@ func testSpellings(t *testing.T, oldBinary, currentBinary string) {
 	current.running.AwaitReady(t)
 	for _, path := range []string{"/names/caf%c3%a9", "/names/a%40b"} {
 		key := "app/keys/" + url.PathEscape(path)
-		callOf := func() string { return current.running.Send("GET "+path, "").Header.Get("X-Call") }
+		callOf := func() string { return current.expect(get(path, "")).Header.Get("X-Call") }
 		before := callOf()
 		if again := callOf(); again != before {
 			t.Errorf("%s is not cached: calls %s and %s", path, before, again)
