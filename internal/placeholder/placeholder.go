@@ -36,13 +36,19 @@ func Name(text string) (name string, ok bool) {
 }
 
 // Fill replaces each placeholder of a header's value with the result of secret, also within Basic credentials.
-// If it has changed those, it also returns their new Base64 text.
+// Those may be in Base64, or written as user:password. If it has changed them, it also returns their new Base64 text.
 func Fill(value string, secret func(name string) string) (filled, credentials string) {
-	if strings.Contains(value, start) {
-		return plain.ReplaceAllStringFunc(value, func(m string) string { return secret(m[len(start) : len(m)-len("}}")]) }), ""
-	}
 	const scheme = "Basic "
-	if len(value) < len(scheme) || !strings.EqualFold(value[:len(scheme)], scheme) || !OccursInBase64(value) {
+	isBasic := len(value) > len(scheme) && strings.EqualFold(value[:len(scheme)], scheme)
+	if strings.Contains(value, start) {
+		filled = plain.ReplaceAllStringFunc(value, func(m string) string { return secret(m[len(start) : len(m)-len("}}")]) })
+		if !isBasic || filled == value || !strings.Contains(plain.ReplaceAllString(value, ""), ":") {
+			return filled, ""
+		}
+		credentials = base64.StdEncoding.EncodeToString([]byte(strings.TrimLeft(filled[len(scheme):], " ")))
+		return scheme + credentials, credentials
+	}
+	if !isBasic || !OccursInBase64(value) {
 		return value, ""
 	}
 	decoded, err := base64.RawStdEncoding.DecodeString(strings.Trim(value[len(scheme):], " ="))

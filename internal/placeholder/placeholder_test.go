@@ -13,6 +13,7 @@ func basic(credentials string) string {
 func TestFill(t *testing.T) {
 	for value, want := range map[string]string{
 		"Bearer {{secret:a}}{{secret:b}}":                         "Bearer <a><b>",
+		"Basic app:{{secret:a}}":                                  basic("app:<a>"),
 		"Basic {{secret:a}}":                                      "Basic <a>",
 		basic("{{secret:a}}:{{secret:b}}"):                        basic("<a>:<b>"),
 		basic("app:%7B%7Bsecret%3Aa%7D%7D"):                       basic("app:%3Ca%3E"),

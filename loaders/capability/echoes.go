@@ -31,7 +31,7 @@ var (
 	escapes  = regexp.MustCompile(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
 	lastWord = regexp.MustCompile(`([\w.-]{1,24})[^\w.-]*$`)
 	// maskInURL matches asterisks or a placeholder, which a URL library may have encoded.
-	maskInURL = regexp.MustCompile(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret(:|%3A)[\w.-]+(\}|%7D){2}`)
+	maskInURL = regexp.MustCompile(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}`)
 )
 
 // echoPlace is where an origin has repeated a secret.
@@ -111,7 +111,11 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse) {
 				r.Body = slices.Clone(original)
 			}
 			b.echoes.hideInBody(s, form, original, r.Body)
-			b.f.warnings.add(ctx, "a response repeats secret "+s.name+", which is overwritten with asterisks; set expose: true if the loader must see it")
+			message := "a response repeats secret " + s.name + ", which is overwritten with asterisks"
+			if s.tokens == nil {
+				message += "; set expose: true if the loader must see it"
+			}
+			b.f.warnings.add(ctx, message)
 		}
 	}
 }
@@ -140,7 +144,9 @@ func (e *echoes) hideInText(s secret, text string) string {
 	mask := placeholder.For(s.name)
 	parts := strings.Split(masked, mask)
 	for _, before := range parts[:min(len(parts)-1, maxEchoes)] {
-		e.remember(echoPlace{labelOf(before), mask}, s)
+		label := labelOf(before)
+		e.remember(echoPlace{label, mask}, s)
+		e.remember(echoPlace{label, "{{secret}}"}, s) // what is left by clients that read a link as a template, such as Octokit
 	}
 	return masked
 }

@@ -67,7 +67,8 @@ func TestMaskedLinkCanBeFollowed(t *testing.T) {
 			f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey, Params: []string{}}}}, origin)
 			load := f.Begin()
 			resp := mustDo(t, load, keyInHeader(origin.URL+"/link"))
-			for _, link := range []string{tt.decode(string(resp.Body)), resp.Header.Get("X-Next")} {
+			header := resp.Header.Get("X-Next")
+			for _, link := range []string{tt.decode(string(resp.Body)), header, strings.Replace(header, ":k}}", "}}", 1)} {
 				next := mustDo(t, load, FetchRequest{URL: link})
 				if *got != tt.want || strings.Contains(link+next.URL, "0123456789") {
 					t.Errorf("%s was sent as %s", link, *got)

@@ -219,10 +219,13 @@ func (f *Fetcher) advise(err error, h *hop) error {
 	if f.underPlan {
 		ca, certificate = "ca", "cert"
 	}
+	needsCertificate := strings.Contains(err.Error(), "tls: certificate required") // crypto/tls does not export its alerts
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("%w; set loader.fetch.tls.%s to trust a private CA", err, ca)
-	case strings.Contains(err.Error(), "tls: certificate required"): // crypto/tls does not export its alerts
+	case needsCertificate && f.pool.tls != nil && len(f.pool.tls.current().Certificates) > 0:
+		return fmt.Errorf("%w; the client certificate is not from an authority that the origin names, or lacks its intermediate certificates", err)
+	case needsCertificate:
 		return fmt.Errorf("%w; set loader.fetch.tls.%s to a client certificate from an authority that the origin trusts", err, certificate)
 	case h.origin.scheme == "http" && httpfield.IsGRPC(h.header) && !h.needsH2C():
 		return fmt.Errorf("%w; a gRPC call needs the header te: trailers", err)

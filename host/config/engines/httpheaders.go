@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/placeholder"
 )
 
 // Limits of loader.http.headers.
@@ -33,7 +34,7 @@ func (h *HTTP) headersValue() field.Value {
 	v.Entries = func() field.Section {
 		all := entries()
 		for i := range all { // a value may come from a variable
-			all[i].Secret = isCredential(all[i].Name) && !strings.Contains((*dst)[all[i].Name], "{{secret:")
+			all[i].Secret = isCredential(all[i].Name) && placeholder.Names((*dst)[all[i].Name]) == nil
 		}
 		return all
 	}
@@ -71,7 +72,7 @@ func readOriginHeader(r *field.Reader, e document.Entry, into map[string]string)
 		r.Fail(e.Value, "has %d bytes, which exceeds the limit of %d", len(value), maxHeaderBytes)
 	default:
 		into[name] = value
-		if isCredential(name) && !strings.Contains(value, "{{secret:") {
+		if isCredential(name) && placeholder.Names(value) == nil {
 			r.Warn(e.Value, "looks like a secret, but only secrets are masked in responses and logs; move it to loader.secrets, and write {{secret:NAME}} here")
 		}
 	}
