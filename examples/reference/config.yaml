@@ -350,7 +350,7 @@ namespaces:                                  # namespaces by name; required unle
         # h2c: true                          # use HTTP/2 without TLS, as a gRPC server needs
         ## headers to add to every request, in place of the client's; a value may contain {{secret:name}}
         # headers:
-          # : users
+          # X-Client: cocache
         ## lifetime of responses that state none; a request header that is not known to be harmless then selects a variant (default: the namespace's own ttl, or else off); or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared
@@ -374,7 +374,7 @@ namespaces:                                  # namespaces by name; required unle
             # client-secret: "{{secret:client}}" # the placeholder of the secret that has the client's password
             # scopes: []                     # scopes to request
             # params:                        # further parameters of the token request, such as audience
-              # : users
+              # audience: https://api.example.com
           # expose: false                    # let the loader's code read the secret
           # origins: []                      # origins that may receive the secret (default: all of allow.http)
           # params: ["*"]                    # query and form parameters that may carry the secret; [] for headers only

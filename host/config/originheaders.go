@@ -24,6 +24,8 @@ func (r *reader) originSecrets(n *document.Node, l *Loader) map[string]Secret {
 				names = append(names, name)
 				switch s := l.Secrets[name]; {
 				case !r.checkReference(e.Value, name, l):
+				case slices.Contains(l.FetchTLS.Secrets.Names(), name):
+					r.Fail(e.Value, "cannot have the secret %s, which loader.fetch.tls uses", name)
 				case s.OAuth != nil:
 					names = append(names, clientSecrets(s.OAuth)...)
 				case len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:

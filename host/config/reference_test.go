@@ -38,7 +38,8 @@ func TestReference(t *testing.T) {
 
 // exampleNames stand where names are the user's own.
 var exampleNames = map[string]string{
-	"auth.tokens": "shop", "auth.oidc": "github", "rules.claims": "{ repository: acme/shop, ref: refs/heads/main, event_name: push }", "tenants.plans": "basic", "databases": "main", "region.peers": "us", "loader.secrets": "api-key", "loader.settings": "table",
+	"auth.tokens": "shop", "auth.oidc": "github", "rules.claims": "{ repository: acme/shop, ref: refs/heads/main, event_name: push }", "tenants.plans": "basic", "databases": "main", "region.peers": "us", "loader.secrets": "api-key", "loader.settings": "table: users",
+	"http.headers": "X-Client: cocache", "oauth.params": "audience: https://api.example.com",
 	policies.Cache: "users", policies.VersionedCache: "prices", policies.Store: "sessions",
 	policies.VersionedStore: "flags", policies.SetStore: "tags", policies.Join: "user-with-price",
 }
@@ -102,7 +103,7 @@ func (r *reference) field(indent, parent string, f field.Field, off bool) {
 		}
 		r.line(indent, f.Name+":", meaning(f), true)
 		if f.Fields == nil {
-			r.line(indent+"  ", exampleNames[path]+": users", "", true)
+			r.line(indent+"  ", exampleNames[path], "", true)
 			return
 		}
 		r.line(indent+"  ", exampleNames[path]+":", "", true)

@@ -55,14 +55,29 @@ func oauthFields(o *capability.OAuth) field.Section {
 				return text, err
 			}))},
 		{Name: "scopes", Doc: "scopes to request", Value: field.Texts(&o.Scopes, field.AnyText, nil)},
-		{Name: "params", Doc: "further parameters of the token request, such as audience", Value: field.Settings(&o.Params).Then(func(r *field.Reader, n *document.Node) {
-			for name, instead := range map[string]string{"scope": "scopes", "client_id": "client-id", "client_secret": "client-secret"} {
-				if at := n.Get(name); at != nil {
-					r.FailKey(at, "cannot be a parameter; set oauth.%s", instead)
-				}
-			}
-		})},
+		{Name: "params", Doc: "further parameters of the token request, such as audience", Value: tokenParams(&o.Params)},
 	}
+}
+
+func tokenParams(dst *map[string]string) field.Value {
+	ownField := map[string]string{"scope": "scopes", "client_id": "client-id", "client_secret": "client-secret"}
+	v := field.Settings(dst)
+	v.Read = func(r *field.Reader, n *document.Node) {
+		if !r.IsMapping(n) {
+			return
+		}
+		*dst = map[string]string{}
+		for _, e := range n.Entries {
+			text, _ := r.Scalar(e.Value)
+			(*dst)[e.Name] = text
+			if instead := ownField[e.Name]; instead != "" {
+				r.FailKey(e.Value, "cannot be a parameter; set oauth.%s", instead)
+			} else if document.Secretive(e.Name) && placeholder.Names(text) == nil {
+				r.Warn(e.Value, `looks like a secret; store it as one, and write "{{secret:NAME}}" here`)
+			}
+		}
+	}
+	return v
 }
 
 // tokenOrigin never repeats the URL, which may hold a password.
@@ -116,7 +131,7 @@ func secrets(dst *map[string]Secret, engine Engine) field.Value {
 				s := (*dst)[name]
 				fields := slices.DeleteFunc(s.fields(), func(f field.Field) bool { // those that would be refused
 					return f.Name == "params" && s.OAuth != nil ||
-						engine == HTTP && (f.Name == "expose" || f.Name == "params" || f.Name == "origins" && s.Origins == nil)
+						engine == HTTP && (f.Name == "expose" || f.Name == "params" || f.Name == "origins" && !hasOAuth(*dst))
 				})
 				all = append(all, field.Field{Name: name, Value: field.Nested(fields)})
 			}

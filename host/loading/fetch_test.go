@@ -19,7 +19,7 @@ import (
 
 func TestFetchSettingsReachTheOrigin(t *testing.T) {
 	origin := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.WriteString(w, r.URL.RawQuery)
+		_, _ = io.WriteString(w, strings.Replace(r.URL.RawQuery, "hunter%2F2", "right", 1)+"&echo="+r.FormValue("k"))
 	}))
 	defer origin.Close()
 	dir := t.TempDir()
@@ -56,10 +56,10 @@ namespaces:
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Close() }()
-	if r, err := l.Load(t.Context(), loader.Request{Key: "a"}); err != nil || string(r.Value) != "k=hunter%2F2&q=a&h={{secret:h}}" {
+	if r, err := l.Load(t.Context(), loader.Request{Key: "a"}); err != nil || string(r.Value) != "k=right&q=a&h={{secret:h}}&echo=********" {
 		t.Errorf("value %s, error %v", r.Value, err)
 	}
-	for key, want := range map[string]string{"throw": "k=(secret)&", "{{secret:k}}": "loader.secrets.k.params"} {
+	for key, want := range map[string]string{"throw": "echo=********", "{{secret:k}}": "loader.secrets.k.params"} {
 		if _, err := l.Load(t.Context(), loader.Request{Key: key}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("key %s: error = %v, want %s", key, err, want)
 		}

@@ -29,9 +29,9 @@ func TestSpecHasEverything(t *testing.T) {
 	s := loading.Spec(ns)
 	for field, value := range reflect.ValueOf(s).Fields() {
 		elsewhere := []string{"Modules", "Scripts", "Supervisor", "Namespaces", "Worker", "Late", "Log", "Lines", "CPU", "BehindHTTPCache", // what only a host can give
-			"CompileTimeout", // which is not of a namespace
-			"Stubs",          // what only a loader test has
-			"HTTP", "H2C",    // what only an http loader has
+			"CompileTimeout",              // which is not of a namespace
+			"Stubs",                       // what only a loader test has
+			"HTTP", "H2C", "TokenOrigins", // what only an http loader has
 			"KeyFunction"} // what only a join has
 		if value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s is left out", field.Name)

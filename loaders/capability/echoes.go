@@ -3,12 +3,14 @@ package capability
 // An origin may repeat a secret in its response, most often in a link to the next page. This file masks it
 // there, and restores it when the same load follows the link.
 //
-// A reader's key may contain asterisks too. So a mask is restored only behind the word that preceded the secret
-// in the response, such as the name of its parameter. That word also tells apart secrets of the same length.
+// A mask is restored only behind the word that preceded the secret in the response, such as the name of its
+// parameter, and only for the origin that repeated it or one that the secret names. That tells apart secrets of the
+// same length. A request fails if it does not, or if the mask could have come from a reader.
 
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +20,8 @@ import (
 )
 
 const (
+	// maxMasked bounds the secrets that a load sends. Different Basic credentials count separately.
+	maxMasked = 128
 	// maxEchoes bounds the different places that a load remembers.
 	maxEchoes = 256
 	// maxLabeled bounds the echoes in one body whose labels are read.
@@ -40,6 +44,12 @@ type echoPlace struct {
 	mask  string // asterisks or a placeholder
 }
 
+// echoSource is a secret, and the origin that has repeated it.
+type echoSource struct {
+	secret
+	origin origin
+}
+
 func labelOf[T string | []byte](before T) string {
 	text := escapes.ReplaceAllString(string(before[max(len(before)-labelWindow, 0):]), " ")
 	if m := lastWord.FindStringSubmatch(text); m != nil {
@@ -51,17 +61,22 @@ func labelOf[T string | []byte](before T) string {
 // echoes has the secrets that one load has sent, and the places where origins have repeated them.
 type echoes struct {
 	mu     sync.Mutex
-	sent   secretMask           // guarded by mu; replaced on a change
-	places map[echoPlace]secret // guarded by mu
+	sent   secretMask                 // guarded by mu; replaced on a change
+	places map[echoPlace][]echoSource // guarded by mu
 }
 
 // note adds secrets that are about to be sent.
-func (e *echoes) note(secrets secretMask) {
+func (e *echoes) note(secrets secretMask) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, s := range secrets {
-		e.sent = e.sent.with(s)
+		sent := e.sent.with(s)
+		if len(sent) > maxMasked {
+			return fmt.Errorf("fetch: %w: more than %d different secrets and Basic credentials in one call", ErrBadRequest, maxMasked)
+		}
+		e.sent = sent
 	}
+	return nil
 }
 
 func (e *echoes) mask() secretMask {
@@ -70,52 +85,65 @@ func (e *echoes) mask() secretMask {
 	return e.sent
 }
 
-func (e *echoes) remember(at echoPlace, s secret) {
+func (e *echoes) remember(at echoPlace, s echoSource) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.places == nil {
-		e.places = map[echoPlace]secret{}
+		e.places = map[echoPlace][]echoSource{}
 	}
-	if len(e.places) < maxEchoes {
-		e.places[at] = s
+	if known := e.places[at]; known != nil || len(e.places) < maxEchoes {
+		// A renewed token replaces its predecessor.
+		e.places[at] = append(slices.DeleteFunc(known, func(old echoSource) bool { return old.name == s.name && old.origin == s.origin }), s)
 	}
 }
 
 // hideSecrets masks the load's secrets in a response: with placeholders in the headers, and with asterisks in the body.
-func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse) {
+// It fails only if ctx ends.
+func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from origin) error {
 	if len(b.f.secrets) > 0 {
 		disarm(r.Header)
 		disarm(r.Trailer)
 	}
 	original := r.Body // secrets may overlap, so each is searched in the bytes that arrived
-	for _, s := range b.echoes.mask() {
-		r.URL, r.StatusText = b.echoes.hideInText(s, r.URL), s.hide(r.StatusText)
-		for _, header := range [...]map[string][]string{r.Header, r.Trailer} {
-			for name, values := range header {
-				for i, v := range values {
-					values[i] = b.echoes.hideInText(s, v)
-				}
-				if s.isInName(name) {
-					delete(header, name)
-				}
-			}
-		}
-		if !s.isHidden() {
-			continue
-		}
+	for _, sent := range b.echoes.mask() {
+		s := echoSource{sent, from}
+		b.echoes.hideInHead(s, r)
 		for _, form := range s.forms() {
-			if !bytes.Contains(original, []byte(form.text)) {
+			if err := ctx.Err(); err != nil {
+				return fetchError(from, err)
+			}
+			if !s.isHidden() || !bytes.Contains(original, []byte(form.text)) {
 				continue
 			}
 			if &r.Body[0] == &original[0] {
 				r.Body = slices.Clone(original)
 			}
 			b.echoes.hideInBody(s, form, original, r.Body)
-			message := "a response repeats secret " + s.name + ", which is overwritten with asterisks"
-			if s.tokens == nil {
-				message += "; set expose: true if the loader must see it"
+			b.f.warnings.add(ctx, b.f.echoWarning(sent))
+		}
+	}
+	return nil
+}
+
+func (f *Fetcher) echoWarning(s secret) string {
+	message := "a response repeats secret " + s.name + ", which is overwritten with asterisks"
+	if f.secrets[s.name].value == s.value && !f.isTokenClient { // it is neither a token nor encoded
+		message += "; set expose: true if the loader must see it"
+	}
+	return message
+}
+
+func (e *echoes) hideInHead(s echoSource, r *FetchResponse) {
+	r.URL = e.hideInText(s, r.URL)
+	r.StatusText = s.hide(r.StatusText)
+	for _, header := range [...]map[string][]string{r.Header, r.Trailer} {
+		for name, values := range header {
+			for i, v := range values {
+				values[i] = e.hideInText(s, v)
 			}
-			b.f.warnings.add(ctx, message)
+			if s.isInName(name) {
+				delete(header, name)
+			}
 		}
 	}
 }
@@ -136,7 +164,7 @@ func disarm(header map[string][]string) {
 	}
 }
 
-func (e *echoes) hideInText(s secret, text string) string {
+func (e *echoes) hideInText(s echoSource, text string) string {
 	masked := s.hide(text)
 	if masked == text {
 		return text
@@ -151,7 +179,7 @@ func (e *echoes) hideInText(s secret, text string) string {
 	return masked
 }
 
-func (e *echoes) hideInBody(s secret, form bodyForm, original, masked []byte) {
+func (e *echoes) hideInBody(s echoSource, form bodyForm, original, masked []byte) {
 	mask, count := strings.Repeat("*", len(form.text)), 0
 	search := scan{found: func(start int) {
 		if count++; count <= maxLabeled {
@@ -161,9 +189,9 @@ func (e *echoes) hideInBody(s secret, form bodyForm, original, masked []byte) {
 	search.overwrite(form, original, masked)
 }
 
-// restore replaces the masks in a part of a URL that stand where an origin has repeated a secret. fill
-// returns the secret's text for the URL.
-func (e *echoes) restore(text string, fill func(secret) (string, error)) (string, error) {
+// restore replaces the masks that stand where an origin has repeated a secret. text is a part of h's URL.
+// fill returns the secret's text for the URL.
+func (e *echoes) restore(text string, h *hop, fill func(s secret, label string) (string, error)) (string, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.places == nil {
@@ -172,11 +200,19 @@ func (e *echoes) restore(text string, fill func(secret) (string, error)) (string
 	var out strings.Builder
 	end := 0
 	for _, at := range maskInURL.FindAllStringIndex(text, maxPlaceholders) {
-		s, ok := e.places[echoPlace{labelOf(text[:at[0]]), unescape(text[at[0]:at[1]])}]
-		if !ok {
+		label := labelOf(text[:at[0]])
+		sources := e.places[echoPlace{label, unescape(text[at[0]:at[1]])}]
+		if sources == nil {
 			continue
 		}
-		filled, err := fill(s)
+		if h.leftOrigin {
+			return "", &NetworkError{errSecretRedirected(h.origin)}
+		}
+		s, err := chooseSecret(sources, h.origin)
+		if err != nil {
+			return "", err
+		}
+		filled, err := fill(s, label)
 		if err != nil {
 			return "", err
 		}
@@ -184,4 +220,25 @@ func (e *echoes) restore(text string, fill func(secret) (string, error)) (string
 		end = at[1]
 	}
 	return out.String() + text[end:], nil
+}
+
+// chooseSecret returns the secret that a mask stands for in a request to an origin.
+func chooseSecret(sources []echoSource, to origin) (secret, error) {
+	fitting := slices.DeleteFunc(slices.Clone(sources), func(s echoSource) bool { return s.origin != to })
+	if len(fitting) == 0 {
+		fitting = slices.DeleteFunc(slices.Clone(sources), func(s echoSource) bool { return !s.only.match(to) })
+	}
+	if len(fitting) == 0 {
+		s := sources[0]
+		return secret{}, &deniedError{
+			what:    fmt.Sprintf("secret %s, which %s has repeated, in a link to %s", s.name, s.origin, to),
+			setting: "loader.secrets." + s.name + ".origins",
+		}
+	}
+	last := fitting[len(fitting)-1].secret
+	if i := slices.IndexFunc(fitting, func(s echoSource) bool { return s.name != last.name }); i >= 0 {
+		return secret{}, fmt.Errorf("fetch %s: %w: the mask in the URL could be secret %s or %s; replace it with a placeholder",
+			to, ErrBadRequest, fitting[i].name, last.name)
+	}
+	return last, nil
 }

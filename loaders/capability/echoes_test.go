@@ -97,6 +97,79 @@ func TestMaskIsRestoredOnlyInItsPlace(t *testing.T) {
 	}
 }
 
+func TestMaskIsRestoredOnlyForItsOrigin(t *testing.T) {
+	repeating := func() (*httptest.Server, *string) {
+		got := new(string)
+		return target(t, func(w http.ResponseWriter, r *http.Request) {
+			*got = r.URL.RawQuery
+			_, _ = io.WriteString(w, "/?key="+r.Header.Get("X-Key"))
+		}), got
+	}
+	a, gotA := repeating()
+	b, gotB := repeating()
+	cdn, gotCDN := repeating()
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{
+		"a": {Value: "secret-of-a"}, "b": {Value: "secret-of-b", Origins: []string{b.URL, cdn.URL}}, "c": {Value: "secret-of-c"},
+	}}, a, b, cdn)
+	const link = "/?key=***********"
+	load := f.Begin()
+	send := func(to *httptest.Server, name string) {
+		mustDo(t, load, FetchRequest{URL: to.URL, Header: http.Header{"X-Key": {"{{secret:" + name + "}}"}}})
+	}
+	refused := func(ctx context.Context, to *httptest.Server, reason string) {
+		t.Helper()
+		if _, err := load.Do(ctx, FetchRequest{URL: to.URL + link}); err == nil || !strings.Contains(err.Error(), reason) {
+			t.Errorf("got %v, want %q", err, reason)
+		}
+	}
+	send(a, "a")
+	refused(t.Context(), b, "loader.secrets.a.origins")
+	send(b, "b")
+	for _, to := range []*httptest.Server{a, b, cdn} {
+		mustDo(t, load, FetchRequest{URL: to.URL + link})
+	}
+	if got := *gotA + " " + *gotB + " " + *gotCDN; got != "key=secret-of-a key=secret-of-b key=secret-of-b" {
+		t.Errorf("the origins got %s", got)
+	}
+	for _, key := range []string{"key=***********", "%252a%2A****", "{{secret:a}}"} {
+		refused(WithKey(t.Context(), key), a, "a key that contains a secret's mask")
+	}
+	send(a, "c")
+	refused(t.Context(), a, "could be secret a or c")
+}
+
+func TestRedirectCannotTakeASecretBeyondItsOrigins(t *testing.T) {
+	other := forbidden(t)
+	origin := target(t, func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, other+"/?key="+url.QueryEscape(apiKey), http.StatusFound)
+	})
+	secrets := map[string]FetchSecret{"k": {Value: apiKey, Origins: []string{origin.URL}}}
+	f := localFetcher(t, FetchConfig{Origins: []string{other}, Secrets: secrets}, origin)
+	_ = mustFail(t, f, keyInHeader(origin.URL), "would send a secret to another origin")
+}
+
+func TestCredentialsAreLimited(t *testing.T) {
+	origin := target(t, func(http.ResponseWriter, *http.Request) {})
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey}}}, origin)
+	users := func(first, count int) FetchRequest {
+		r := FetchRequest{URL: origin.URL, Header: http.Header{}}
+		for i := range count {
+			r.Header.Add("X-User", fmt.Sprintf("Basic %d:{{secret:k}}", first+i))
+		}
+		return r
+	}
+	_ = mustFail(t, f, users(0, maxPlaceholders+1), "more than 32 secret placeholders")
+	long := http.Header{"Authorization": {"Basic " + strings.Repeat("x", maxCredentials) + ":{{secret:k}}"}}
+	_ = mustFail(t, f, FetchRequest{URL: origin.URL, Header: long}, "at most 8192 bytes")
+	load, err := f.Begin(), error(nil)
+	for i := 0; err == nil; i += maxPlaceholders {
+		_, err = load.Do(t.Context(), users(i, maxPlaceholders))
+	}
+	if !strings.Contains(err.Error(), "more than 128 different secrets") {
+		t.Error(err)
+	}
+}
+
 func TestWhatIsMasked(t *testing.T) {
 	origin := target(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Hidden-Secret", "1")
@@ -199,10 +272,10 @@ func FuzzEchoes(f *testing.F) {
 	f.Fuzz(func(t *testing.T, before, after string) {
 		const value = "secret-value"
 		load := new(Fetcher).Begin()
-		load.echoes.note(secretMask{newSecret(value)})
+		_ = load.echoes.note(secretMask{newSecret(value)})
 		resp := FetchResponse{Body: []byte(before + "=" + value + "&" + after)}
-		load.hideSecrets(context.Background(), &resp)
-		restored, _ := load.echoes.restore(string(resp.Body), func(s secret) (string, error) { return s.value, nil })
+		_ = load.hideSecrets(context.Background(), &resp, origin{})
+		restored, _ := load.echoes.restore(string(resp.Body), new(hop), func(s secret, _ string) (string, error) { return s.value, nil })
 		isAmbiguous := strings.Contains(before+after, value) || maskInURL.MatchString(before+after)
 		if strings.Contains(string(resp.Body), value) || !isAmbiguous && restored != before+"="+value+"&"+after {
 			t.Errorf("masked as %q, and restored as %q", resp.Body, restored)

@@ -106,6 +106,9 @@ type Fetcher struct {
 	warnings    warnings
 	counts      fetchCounts
 
+	tlsSecrets    []string // which are not among secrets
+	isTokenClient bool
+
 	forwardTemplates http.Header // see FetchConfig.ForwardHeaders
 	forwarded        atomic.Pointer[forwardedHeaders]
 
@@ -147,7 +150,8 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if f.pool.tls, err = openTLSFiles(c); err != nil {
 		return nil, fmt.Errorf("read loader.fetch.tls: %w", err)
 	}
-	for _, name := range c.TLS.Secrets.Names() {
+	f.tlsSecrets = c.TLS.Secrets.Names()
+	for _, name := range f.tlsSecrets {
 		delete(f.secrets, name) // a placeholder must not send the private key
 	}
 	if f.pool.proxy, err = newProxy(c.Proxy, f.judge); err != nil {

@@ -60,7 +60,7 @@ func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, tar
 			return nil, http1.NotSent(err)
 		}
 		resp, err := f.forwardWith(ctx, own, req, target)
-		if err != nil || resp.StatusCode != http.StatusUnauthorized || attempt > 1 || !own.mask.replaceTokens(ctx) {
+		if err != nil || !isUnauthenticated(resp.StatusCode, resp.Header) || attempt > 1 || !own.mask.replaceTokens(ctx) {
 			return resp, err
 		}
 		req = req.Clone(ctx) // the transport may still be using it

@@ -36,3 +36,8 @@ func trailersOf(resp *http.Response) http.Header {
 	maps.DeleteFunc(trailer, func(name string, _ []string) bool { return !strings.HasPrefix(name, "Grpc-") })
 	return trailer
 }
+
+// isUnauthenticated reports a 401, or its equivalent among the fields of a gRPC response.
+func isUnauthenticated(status int, fields http.Header) bool {
+	return status == http.StatusUnauthorized || fields.Get("Grpc-Status") == "16"
+}

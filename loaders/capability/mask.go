@@ -84,6 +84,11 @@ func (m secretMask) hidden() secretMask {
 	return slices.DeleteFunc(slices.Clone(m), func(s secret) bool { return !s.isHidden() })
 }
 
+// leaksTo reports whether text has a secret that an origin may not get.
+func (m secretMask) leaksTo(o origin, text string) bool {
+	return slices.ContainsFunc(m, func(s secret) bool { return s.checkOrigin(o) != nil && s.hide(text) != text })
+}
+
 func (s secret) isHidden() bool { return !s.exposed && len(s.core()) >= minMaskLength }
 
 // isInName reports whether the name of a header gives the secret away. Names have no placeholders.

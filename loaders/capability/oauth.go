@@ -89,6 +89,7 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 	if f.tokenClient, err = NewFetcher(client); err != nil {
 		return err
 	}
+	f.tokenClient.isTokenClient = true
 	for name, s := range c.Secrets {
 		if s.OAuth != nil {
 			template := f.secrets[name]

@@ -72,7 +72,11 @@ func (w *oauthWorld) RoundTrip(r *http.Request) (*http.Response, error) {
 		_, _ = out.WriteString(answer[4:])
 	case r.URL.Path == "/private" || !time.Now().Before(w.valid[token]):
 		w.refusals++
-		out.WriteHeader(http.StatusUnauthorized)
+		if r.URL.Path == "/grpc" {
+			out.Header().Set("Grpc-Status", "16")
+		} else {
+			out.WriteHeader(http.StatusUnauthorized)
+		}
 	case r.Body != nil:
 		_, _ = io.Copy(out, r.Body)
 	}
@@ -147,7 +151,18 @@ func TestRejectedTokenIsReplacedOnce(t *testing.T) {
 			w.Error("a late request is not repeated")
 		}
 		w.wantRequests(2)
+		w.change(func() { clear(w.valid) })
+		w.burst("/grpc", http.StatusOK)
+		w.wantRequests(3)
 	})
+}
+
+func TestTokenMayContainASecretOfTheClient(t *testing.T) {
+	idIsPrefix := func(c *FetchConfig) {
+		c.Secrets["id"] = FetchSecret{Value: "token-"}
+		c.Secrets["token"].OAuth.ClientID = "{{secret:id}}"
+	}
+	inOAuthWorld(t, idIsPrefix, func(w *oauthWorld) { w.burst("/", http.StatusOK) })
 }
 
 func TestOriginThatRejectsEveryTokenCausesFewRenewals(t *testing.T) {
@@ -239,5 +254,5 @@ func TestPrivateKeyCannotBeSent(t *testing.T) {
 	origin := forbidden(t)
 	f := newFetcher(t, FetchConfig{Origins: []string{origin}, Networks: loopback, TLS: FetchTLS{Secrets: TLSSecrets{Cert: "cert"}},
 		Secrets: map[string]FetchSecret{"cert": {Value: "-----BEGIN PRIVATE KEY-----\n"}}})
-	_ = mustFail(t, f, FetchRequest{URL: origin + "?key={{secret:cert}}"}, `secret "cert"`)
+	_ = mustFail(t, f, FetchRequest{URL: origin + "?key={{secret:cert}}"}, "loader.fetch.tls uses it")
 }

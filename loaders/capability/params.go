@@ -18,16 +18,26 @@ var formStart = regexp.MustCompile(`^[\w.%\[\]-]+=`)
 // placeholderStart matches the start of a placeholder in any percent-encoding.
 var placeholderStart = sync.OnceValue(func() *regexp.Regexp { return echoPattern("{{secret") })
 
-type untrustedKey struct{}
+// asterisks matches the mask of a secret in any percent-encoding.
+var asterisks = regexp.MustCompile(`(?i)(\*|%(25)*2A){6}`)
+
+type (
+	untrustedKey struct{}
+	maskedKey    struct{}
+)
 
 // WithKey tells the requests of a load which key is being loaded. Readers choose
 // keys and loaders copy them into parameters, so a key that contains a secret
 // placeholder could make an origin echo the secret. Such a load may use a secret
 // only in parameters that FetchSecret.Params names, and in headers other than Basic credentials.
+// A key with asterisks restricts only the links in which they would become a secret.
 func WithKey(ctx context.Context, key string) context.Context {
 	isWritten := strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), ""))
 	if isWritten || placeholder.OccursInBase64(key) {
 		return context.WithValue(ctx, untrustedKey{}, true)
+	}
+	if strings.ContainsAny(key, "*%") && asterisks.MatchString(key) {
+		return context.WithValue(ctx, maskedKey{}, true)
 	}
 	return ctx
 }
@@ -42,6 +52,7 @@ type expansion struct {
 	fetcher      *Fetcher
 	hop          *hop
 	untrustedKey bool
+	maskedKey    bool
 
 	count int // substitutions so far
 	mask  secretMask
@@ -50,11 +61,11 @@ type expansion struct {
 // expandParams substitutes secrets in the query and form body of a guest's request, and returns them.
 // A redirect's URL gets only those that were masked in it: an origin must not be able to ask for a secret.
 func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ secretMask, err error) {
-	e := expansion{fetcher: b.f, hop: h, untrustedKey: hasUntrustedKey(ctx)}
-	if h.path, err = b.echoes.restore(h.path, e.restored(url.PathEscape)); err != nil {
+	e := expansion{fetcher: b.f, hop: h, untrustedKey: hasUntrustedKey(ctx), maskedKey: ctx.Value(maskedKey{}) != nil}
+	if h.path, err = b.echoes.restore(h.path, h, e.restored(url.PathEscape)); err != nil {
 		return nil, err
 	}
-	if h.query, err = b.echoes.restore(h.query, e.restored(queryEscape)); err != nil {
+	if h.query, err = b.echoes.restore(h.query, h, e.restored(queryEscape)); err != nil {
 		return nil, err
 	}
 	if strings.Contains(h.query, "secret") && !h.redirected {
@@ -74,11 +85,15 @@ func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ secretMask, e
 	return e.mask, err
 }
 
-// restored returns the function for echoes.restore. The origin has chosen the place, so params do not apply.
-func (e *expansion) restored(escape func(string) string) func(secret) (string, error) {
-	return func(s secret) (string, error) {
-		if e.hop.leftOrigin {
-			return "", &NetworkError{errSecretRedirected(e.hop.origin)}
+// restored returns the function for echoes.restore. The origin has chosen the place, so params matter only
+// if a reader could have written the mask.
+func (e *expansion) restored(escape func(string) string) func(secret, string) (string, error) {
+	return func(s secret, label string) (string, error) {
+		if (e.untrustedKey || e.maskedKey) && !slices.Contains(s.params, label) {
+			return "", &deniedError{
+				what:    "secret " + s.name + " in a link while loading a key that contains a secret's mask",
+				setting: "loader.secrets." + s.name + ".params",
+			}
 		}
 		e.mask = e.mask.with(s)
 		return escape(s.core()), s.checkOrigin(e.hop.origin)

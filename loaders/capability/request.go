@@ -120,17 +120,30 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 			return FetchResponse{}, err
 		}
 		resp, next, err := b.send(ctx, h, r.Redirect, mask)
-		if err != nil || next == nil {
+		if err != nil {
+			return FetchResponse{}, err
+		}
+		if next == nil {
 			resp.Redirected = n > 0
-			h.hideOrigin(&resp)
-			b.hideSecrets(ctx, &resp)
-			return resp, err
+			return b.finish(ctx, h, resp)
 		}
 		if n == maxRedirects {
 			return FetchResponse{}, fetchError(h.origin, fmt.Errorf("redirected more than %d times", maxRedirects))
 		}
 		h = next
 	}
+}
+
+// finish hides what the guest must not see.
+func (b *FetchBudget) finish(ctx context.Context, h *hop, resp FetchResponse) (FetchResponse, error) {
+	if b.f.isTokenClient && resp.Status == http.StatusOK { // no guest gets it, and a token may contain the client's ID
+		return resp, nil
+	}
+	h.hideOrigin(&resp)
+	if err := b.hideSecrets(ctx, &resp, h.origin); err != nil {
+		return FetchResponse{}, err
+	}
+	return resp, nil
 }
 
 // prepare handles one request of a load at a time. Parsing cannot be canceled, so
@@ -146,8 +159,10 @@ func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secret
 		return nil, nil, err
 	}
 	mask, err := b.expandParams(ctx, h)
-	b.echoes.note(mask)
-	return h, mask, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return h, mask, b.echoes.note(mask)
 }
 
 // send fills in the secrets of one hop's headers, and makes the round trip. After a 401, it does that once more
@@ -158,13 +173,15 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secr
 		if err != nil {
 			return FetchResponse{}, nil, err
 		}
-		b.echoes.note(sent.hidden())
+		if err := b.echoes.note(sent.hidden()); err != nil {
+			return FetchResponse{}, nil, err
+		}
 		if len(b.echoes.mask()) > 0 {
 			delete(header, "Grpc-Accept-Encoding") // a secret could not be recognized in a compressed message
 		}
 		b.f.warnUnexpanded(ctx, h, header)
 		resp, next, err := b.roundTrip(ctx, h, header, mode, mask)
-		if resp.Status != http.StatusUnauthorized || attempt > 1 || !sent.replaceTokens(ctx) {
+		if !isUnauthenticated(resp.Status, resp.Trailer) || attempt > 1 || !sent.replaceTokens(ctx) {
 			return resp, next, err
 		}
 	}
@@ -202,6 +219,9 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 			return FetchResponse{}, nil, fetchError(h.origin, errRedirect)
 		}
 		next, err := b.f.nextHop(h, resp.StatusCode, location, mask)
+		if err == nil && next.origin != h.origin && b.echoes.mask().leaksTo(next.origin, location) {
+			return FetchResponse{}, nil, fetchError(h.origin, errSecretRedirected(next.origin))
+		}
 		return FetchResponse{}, next, err
 	}
 	body, err := b.readBody(ctx, resp)

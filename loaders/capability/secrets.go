@@ -14,6 +14,9 @@ import (
 	"github.com/cocache/cocache/internal/placeholder"
 )
 
+// maxCredentials bounds Basic credentials with a secret, in bytes of Base64.
+const maxCredentials = 8 << 10
+
 // secret is a FetchSecret that was checked, or one token of an OAuth secret.
 type secret struct {
 	name, value string
@@ -54,7 +57,9 @@ func (f *Fetcher) secretFor(h *hop, name string) (secret, error) {
 	s, ok := f.secrets[name]
 	if !ok {
 		denied := &deniedError{what: fmt.Sprintf("secret %.64q", name), setting: "loader.secrets"}
-		if f.underPlan {
+		if slices.Contains(f.tlsSecrets, name) {
+			denied.remedy = "loader.fetch.tls uses it, so it cannot be sent"
+		} else if f.underPlan {
 			denied.remedy = "the tenant has no such secret; store it, as a single line, with cocache-run secret put"
 		}
 		return secret{}, denied
@@ -72,19 +77,26 @@ func (s secret) checkOrigin(o origin) error {
 // expand returns the header to send, with its secrets filled in, and those secrets.
 func (f *Fetcher) expand(ctx context.Context, h *hop) (_ http.Header, sent secretMask, err error) {
 	out := make(http.Header, len(h.header)+1)
+	count := 0
 	for name, values := range h.header {
 		for _, v := range values {
 			var last secret
 			filled, credentials := placeholder.Fill(v, func(name string) string {
-				if err == nil {
-					last, err = f.headerSecret(ctx, h, name)
-					sent = sent.with(last)
+				if count++; count > maxPlaceholders && err == nil {
+					err = fmt.Errorf("fetch %s: %w: more than %d secret placeholders in headers", h.origin, ErrBadRequest, maxPlaceholders)
 				}
+				if err != nil {
+					return ""
+				}
+				last, err = f.headerSecret(ctx, h, name)
+				sent = sent.with(last)
 				return last.value
 			})
 			switch {
 			case err != nil:
 				return nil, nil, err
+			case len(credentials) > maxCredentials:
+				return nil, nil, fmt.Errorf("fetch %s: %w: Basic credentials with a secret may have at most %d bytes", h.origin, ErrBadRequest, maxCredentials)
 			case credentials != "" && hasUntrustedKey(ctx):
 				return nil, nil, &deniedError{what: "secret " + last.name + " in Basic credentials while loading a key that contains a secret placeholder"}
 			case credentials != "":

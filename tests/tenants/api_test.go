@@ -260,7 +260,7 @@ namespaces:
         inline: |
           export async function load(key, ctx) {
             const seen = await (await fetch("`+p.origin+`", {headers: {"X-Key": "{{secret:key}}"}})).json()
-            return [seen.endsWith("shop"), {file: ctx.settings.file, home: ctx.settings.home}, ctx.secrets, await ctx.get("data", "door") ?? "none"]
+            return [seen === "origin saw " + "*".repeat("secret of shop".length), {file: ctx.settings.file, home: ctx.settings.home}, ctx.secrets, await ctx.get("data", "door") ?? "none"]
           }
 routes: {host: api.apps.example.com, path: /, namespace: api}`)
 	const want = `[true,{"file":"${file:config.yaml}","home":"${HOME}"},{},"none"]`

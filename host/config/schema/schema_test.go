@@ -60,7 +60,7 @@ func judge(t *testing.T, s *jsonschema.Schema, text []byte) error {
 // fields, in another file, in a variable.
 var beyondShape = strings.Fields(`
 	allow-sets certificates include-files inflight-bytes listener-all-interfaces listener-beyond-loopback listener-port loader-timeout
-	max-memory-of-trusted-script missing-file no-namespaces no-tokens nul-byte only-copy redis-cluster-db redis-embedded redis-sentinel redis-sentinel-mode redis-sharded
+	max-memory-of-trusted-script missing-file no-namespaces no-tokens nul-byte only-copy origins redis-cluster-db redis-embedded redis-sentinel redis-sentinel-mode redis-sharded
 	redis-standalone refresh-window-over-ttl relations-with-defaults tab-in-text tokens-and-anybody two-documents
 	under-a-millisecond unset-variable wrong-sha256`)
 

@@ -62,7 +62,16 @@ limits:
     constant: loaders/capability.maxRedirects
     scope: request
     beyond: The request fails.
-  - name: Secret placeholders in query and form parameters
+  - name: Size of Basic credentials that have a secret
+    constant: loaders/capability.maxCredentials
+    unit: bytes
+    scope: header
+    beyond: The request fails.
+  - name: Different secrets and Basic credentials that are sent
+    constant: loaders/capability.maxMasked
+    scope: call
+    beyond: The request fails.
+  - name: Secret placeholders in query and form parameters, and separately in headers
     constant: loaders/capability.maxPlaceholders
     scope: request
     beyond: The request fails.

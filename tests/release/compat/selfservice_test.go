@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
@@ -21,14 +22,14 @@ const (
 type platform struct {
 	t                *testing.T
 	redis            *redistest.Server
-	origin           string // answers with the request's X-Key header
+	origin           string // answers with a part of the request's X-Key header, because the whole would be masked
 	key, previousKey string
 	more             string // ends the configuration, starting in the list of tokens
 }
 
 func newPlatform(t *testing.T, redis *redistest.Server) platform {
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = w.Write([]byte(r.Header.Get("X-Key")))
+		_, _ = w.Write([]byte(strings.TrimPrefix(r.Header.Get("X-Key"), "the-")))
 	}))
 	t.Cleanup(origin.Close)
 	return platform{t: t, redis: redis, origin: origin.URL, key: firstKey}
@@ -96,7 +97,7 @@ func (c tenant) revoke(token string) exchange {
 }
 
 func (c tenant) putSecret(value string) exchange {
-	return write("PUT "+c.path()+"/secrets/api-key", fmt.Sprintf(`{"value": %q}`, value), c.owner)
+	return write("PUT "+c.path()+"/secrets/api-key", fmt.Sprintf(`{"value": "the-%s"}`, value), c.owner)
 }
 
 func (c tenant) putCart(store string) exchange {
