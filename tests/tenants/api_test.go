@@ -47,6 +47,7 @@ type platform struct {
 
 func openPlatform(t *testing.T) *platform {
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Owner", strings.TrimPrefix(r.Header.Get("X-Key"), "secret of ")) // the whole secret is masked
 		_ = json.NewEncoder(w).Encode("origin saw " + r.Header.Get("X-Key"))
 	}))
 	t.Cleanup(origin.Close)
@@ -259,8 +260,8 @@ namespaces:
       js:
         inline: |
           export async function load(key, ctx) {
-            const seen = await (await fetch("`+p.origin+`", {headers: {"X-Key": "{{secret:key}}"}})).json()
-            return [seen === "origin saw " + "*".repeat("secret of shop".length), {file: ctx.settings.file, home: ctx.settings.home}, ctx.secrets, await ctx.get("data", "door") ?? "none"]
+            const seen = (await fetch("`+p.origin+`", {headers: {"X-Key": "{{secret:key}}"}})).headers.get("x-owner")
+            return [seen === "shop", {file: ctx.settings.file, home: ctx.settings.home}, ctx.secrets, await ctx.get("data", "door") ?? "none"]
           }
 routes: {host: api.apps.example.com, path: /, namespace: api}`)
 	const want = `[true,{"file":"${file:config.yaml}","home":"${HOME}"},{},"none"]`
