@@ -159,7 +159,7 @@ func TestTenantRoutesAreIsolated(t *testing.T) {
 }
 
 // operatorsOnly matches the fields that name the operator's files, programs, networks or shares.
-var operatorsOnly = regexp.MustCompile(`(^|\.)(process|fetch|file|sha256|networks|value|tenant|cpu|lease-poll)(\.|$)`)
+var operatorsOnly = regexp.MustCompile(`(^|\.)(process|fetch\.proxy|([a-z]+-)?file|sha256|networks|value|tenant|cpu|lease-poll)(\.|$)`)
 
 // eachField calls visit with the path of every field, and a namespace that sets only that field.
 func eachField(fields field.Section, path, format string, visit func(path, namespace string)) {
