@@ -166,7 +166,7 @@ func (c *Call) End() {
 	if c.cancel != nil {
 		c.cancel()
 	}
-	c.handles.closeAll()
+	c.handles.closeAll(c.Err())
 	for _, o := range c.stdio {
 		if o != nil {
 			o.Close()

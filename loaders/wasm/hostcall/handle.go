@@ -30,7 +30,7 @@ const (
 // handle is something that a guest reads: the response of a fetch, or another
 // namespace's value.
 type handle struct {
-	cancel   context.CancelFunc
+	cancel   context.CancelCauseFunc
 	done     chan struct{} // closed when the fields below are set
 	info     string
 	trailers string
@@ -93,9 +93,9 @@ func (h *handle) isDone() bool {
 }
 
 // closeAll ends the fetches that run and waits for them.
-func (h *handles) closeAll() {
+func (h *handles) closeAll(cause error) {
 	for _, x := range h.open {
-		x.cancel()
+		x.cancel(cause)
 	}
 	h.running.Wait()
 	h.open = nil
@@ -139,7 +139,7 @@ func hostFetchWith(c *Call, mem api.Memory, a []uint32) int32 {
 func (c *Call) startFetch(req capability.FetchRequest, reserved int64) int32 {
 	budget := c.requests()
 	wakeup := c.handles.wakeups()
-	ctx, cancel := context.WithDeadline(c.parent, c.deadline)
+	ctx, cancel := context.WithCancelCause(c.parent) // End stops it, because the call's deadline can move
 	x := &handle{cancel: cancel, done: make(chan struct{}), reserved: reserved}
 	c.handles.running.Go(func() {
 		defer wakeup.send()
@@ -225,7 +225,7 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	c.reserve(size)
 	done := make(chan struct{})
 	close(done)
-	return c.addHandle(&handle{cancel: func() {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size})
+	return c.addHandle(&handle{cancel: func(error) {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size})
 }
 
 func getInfo(v capability.Read) string {
@@ -296,7 +296,7 @@ func hostClose(c *Call, _ api.Memory, a []uint32) int32 {
 	if !ok {
 		return abi.ErrBadArgument
 	}
-	h.cancel()
+	h.cancel(nil)
 	c.resources.Release(h.reserved)
 	delete(c.handles.open, int32(a[0]))
 	return 0

@@ -45,7 +45,7 @@ func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
 	}
 	done := make(chan struct{})
 	close(done)
-	return c.addHandle(&handle{cancel: func() {}, done: done, rest: result, reserved: reserved})
+	return c.addHandle(&handle{cancel: func(error) {}, done: done, rest: result, reserved: reserved})
 }
 
 func encodeFailure(e *loader.Error) []byte {

@@ -88,7 +88,7 @@ func (c *Call) AwaitShared(wait func(context.Context) error) error {
 	return wait(c.parent)
 }
 
-// extend moves the deadline by the time since a wait began. Requests that are under way keep theirs.
+// extend moves the deadline by the time since a wait began.
 func (c *Call) extend(since time.Time) {
 	c.setDeadline(c.deadline.Add(time.Since(since)))
 	if c.limited != nil {
