@@ -197,7 +197,7 @@ func (f *Fetcher) Close() error {
 }
 
 // Begin is the budget of one load.
-func (f *Fetcher) Begin() *FetchBudget { return &FetchBudget{f: f} }
+func (f *Fetcher) Begin() *FetchBudget { return f.BeginReserving(nil) }
 
 // MemoryReserver accounts for the memory that response bodies occupy.
 type MemoryReserver interface {
@@ -207,7 +207,9 @@ type MemoryReserver interface {
 
 // BeginReserving is like Begin, and also reserves response bodies from m as they
 // are read and decoded. The caller releases them when the load ends.
-func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget { return &FetchBudget{f: f, memory: m} }
+func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
+	return &FetchBudget{f: f, memory: m, echoes: new(echoes)}
+}
 
 // FetchBudget counts the requests of one load and the bytes that they bring. It
 // may be used by several goroutines at once.
@@ -215,7 +217,7 @@ type FetchBudget struct {
 	f         *Fetcher
 	memory    MemoryReserver // may be nil
 	preparing sync.Mutex     // see prepare
-	echoes    echoes
+	echoes    *echoes
 	mu        sync.Mutex
 	requests  int   // guarded by mu
 	bytes     int64 // guarded by mu

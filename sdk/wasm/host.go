@@ -97,8 +97,10 @@ type Request struct {
 // bytes are not wanted; the end of the call closes it too.
 type Pending struct {
 	handle int32
-	// complete is nil without options, so that such a module imports nothing that older releases lack.
-	complete func(*Pending, *Response) error
+	// details is nil without options, so that such a module imports nothing that older releases lack.
+	details interface {
+		add(*Pending, *Response) error
+	}
 }
 
 // Response is a whole HTTP response.
@@ -167,8 +169,8 @@ func (p *Pending) Response() (*Response, error) {
 	if r.Status, err = strconv.Atoi(status); err != nil {
 		return nil, ErrFailed
 	}
-	if p.complete != nil {
-		if err := p.complete(p, r); err != nil {
+	if p.details != nil {
+		if err := p.details.add(p, r); err != nil {
 			return nil, err
 		}
 	}

@@ -47,7 +47,7 @@ func StartFetchWith(r Request, o FetchOptions) (*Pending, error) {
 	if h < 0 {
 		return nil, hostError(h)
 	}
-	return &Pending{handle: h, complete: addDetails}, nil
+	return &Pending{handle: h, details: hostedDetails{}}, nil
 }
 
 func (o *FetchOptions) lines() (lines string) {
@@ -63,7 +63,10 @@ func (o *FetchOptions) lines() (lines string) {
 	return lines
 }
 
-func addDetails(p *Pending, r *Response) error {
+// hostedDetails is a type rather than a function, so that Pending stays comparable.
+type hostedDetails struct{}
+
+func (hostedDetails) add(p *Pending, r *Response) error {
 	trailers, err := fill(func(buf unsafe.Pointer, room uint32) int32 { return hostTrailers(p.handle, buf, room) })
 	if err != nil {
 		return err
