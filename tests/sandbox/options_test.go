@@ -31,6 +31,7 @@ func optionModules() []hostile {
 		requesting("a timeout of 49 days", "timeout-ms: 4294967295\n", trailers),
 		requesting("timeouts of a millisecond", "timeout-ms: 1\n", again),
 		requesting("costly earlier URLs", "timeout-ms: 1\nvia: http://"+strings.Repeat("ä", 8000), again),
+		requesting("abandoned requests with costly earlier URLs", "via: http://"+strings.Repeat("ä", 8000), abandon),
 		requesting("polling a request that nobody answers", "", pollAll),
 	}
 }

@@ -297,6 +297,7 @@ func hostClose(c *Call, _ api.Memory, a []uint32) int32 {
 		return abi.ErrBadArgument
 	}
 	h.cancel(nil)
+	await(c, "fetch", h.done) // or the work of abandoned requests would count as waiting for the CPU
 	c.resources.Release(h.reserved)
 	delete(c.handles.open, int32(a[0]))
 	return 0
