@@ -32,7 +32,9 @@ func (p part) script() string {
 // members are the properties of an object, converted by goja.Runtime.ToValue.
 type members map[string]any
 
-func parts() []part {
+func parts() []part { return append(standardParts(), nodeParts()...) }
+
+func standardParts() []part {
 	return []part{
 		{name: "webidl"},
 		{name: "exception", globals: []string{"DOMException"}},

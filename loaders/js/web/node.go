@@ -1,0 +1,3 @@
+package web
+
+func nodeParts() []part { return nil }
