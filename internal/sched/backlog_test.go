@@ -362,3 +362,24 @@ func TestOneLowEstimateDoesNotReleaseTheLine(t *testing.T) {
 		t.Error("loads that have become cheap stay in line")
 	}
 }
+
+// A time limit that finds no pause ends its call, so it must not depend on when the last tick came.
+func TestPauseCountsBetweenTicks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		simulate(t, 2, 3*time.Second, func(m *machine) {
+			a := newAccount(m.Scheduler, "tenant", Share{Max: 0.25})
+			task, _ := a.Start(m.ctx, nil)
+			m.clients.Go(func() { inProcess(m, a, task, 500*time.Millisecond) })
+			m.clients.Go(func() {
+				var longest time.Duration
+				for range 1000 {
+					time.Sleep(time.Millisecond)
+					longest = max(longest, task.TakePausedTime())
+				}
+				if longest != time.Millisecond {
+					t.Errorf("the longest pause within a millisecond is %v", longest)
+				}
+			})
+		})
+	})
+}

@@ -14,6 +14,7 @@ type Process struct {
 	runnable int // of tasks
 	charged  time.Duration
 	paused   bool
+	counted  time.Time // up to when its tasks know of its pause
 }
 
 // systemProcess is the operating system's side of a Process.
@@ -101,25 +102,36 @@ func (p *Process) addRunnable(change int) {
 }
 
 // sampleProcesses divides the last tick among the runnable tasks in processes, which are measured only as a whole.
-func (s *Scheduler) sampleProcesses() {
+func (s *Scheduler) sampleProcesses(now time.Time) {
 	runnable := len(s.tasks)
 	for p := range s.processes {
 		runnable += p.runnable
 	}
 	share := tick * time.Duration(s.cpus) / time.Duration(max(runnable, s.cpus))
 	for p := range s.processes {
-		// A pause in favor of the tenant's own calls is no waiting, or each endless loop would prolong the others.
-		waits := p.paused && p.job.account.tenant.running == 0
+		if p.countPause(now) {
+			continue
+		}
 		for t := range p.tasks {
-			switch {
-			case t.since.IsZero():
-			case waits:
-				t.paused += tick
-			default:
+			if !t.since.IsZero() {
 				t.used += share
 			}
 		}
 	}
+}
+
+// countPause adds the time since its last call to the runnable tasks, if the process is waiting. It
+// goes by the clock, because ticks are late on a busy machine.
+func (p *Process) countPause(now time.Time) (waits bool) {
+	// A pause in favor of the tenant's own calls is no waiting, or each endless loop would prolong the others.
+	waits = p.paused && p.job.account.tenant.running == 0
+	for t := range p.tasks {
+		if waits && !t.since.IsZero() {
+			t.paused += now.Sub(p.counted)
+		}
+	}
+	p.counted = now
+	return waits
 }
 
 // preempt ends the turn of a process with a long computation. The process keeps running if

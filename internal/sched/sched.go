@@ -225,7 +225,7 @@ func (s *Scheduler) onTick() {
 	for task := range s.tasks {
 		task.estimate(now)
 	}
-	s.sampleProcesses()
+	s.sampleProcesses(now)
 	for p := range s.processes {
 		p.preempt(now)
 	}

@@ -137,6 +137,9 @@ func (t *Task) TakePausedTime() (paused time.Duration) {
 	s := t.job.account.scheduler
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if t.process != nil {
+		t.process.countPause(time.Now())
+	}
 	paused, t.paused = t.paused, 0
 	if paused > 0 {
 		t.refuseIfLate()

@@ -84,13 +84,22 @@ func (b *FetchBudget) readAll(ctx context.Context, r io.Reader, sizeHint int64, 
 			}
 		}
 		data = data[:len(data)+n]
-		if err == io.EOF {
+		if err = endOfBody(ctx, err); err == io.EOF {
 			return data, nil
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
+}
+
+// endOfBody replaces io.EOF with the reason why a request has ended. An origin may react to a canceled
+// request by ending its response in good order, and a part of a body would then pass for the whole.
+func endOfBody(ctx context.Context, err error) error {
+	if err == io.EOF && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
 }
 
 func drain(body io.ReadCloser) {

@@ -5,6 +5,7 @@ import (
 	"compress/flate"
 	"compress/gzip"
 	"compress/zlib"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -77,4 +78,27 @@ func TestContentCodings(t *testing.T) {
 	_ = mustFail(t, f, serve("gzip", emptyMembers), "too large")
 	_ = mustFail(t, f, serve("gzip, br", compress(t, "br", emptyMembers)), "too large")
 	_ = mustFail(t, f, serve(strings.Repeat("gzip,", 6), text), "the limit is 5")
+}
+
+// cancelingReader ends its request before it ends the body, as a race with the origin can.
+type cancelingReader struct{ cancel context.CancelFunc }
+
+func (r cancelingReader) Read(p []byte) (int, error) {
+	r.cancel()
+	return copy(p, "part"), io.EOF
+}
+
+func TestBodyThatEndsAfterItsRequestIsIncomplete(t *testing.T) {
+	f := newFetcher(t, FetchConfig{Origins: []string{"https://origin.test"}})
+	for name, read := range map[string]func(context.Context, io.Reader) ([]byte, error){
+		"fetch": func(ctx context.Context, r io.Reader) ([]byte, error) { return f.Begin().readAll(ctx, r, 0, false) },
+		"proxy": func(ctx context.Context, r io.Reader) ([]byte, error) {
+			return io.ReadAll(&countedBody{ReadCloser: io.NopCloser(r), ctx: ctx, counts: &f.counts})
+		},
+	} {
+		ctx, cancel := context.WithCancel(t.Context())
+		if body, err := read(ctx, cancelingReader{cancel}); !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: got %q, %v", name, body, err)
+		}
+	}
 }

@@ -93,7 +93,7 @@ type countedBody struct {
 
 func (b *countedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	switch {
+	switch err = endOfBody(b.ctx, err); {
 	case err == nil:
 	case err == io.EOF:
 		b.count(nil)

@@ -306,7 +306,7 @@ func (w *world) overhear() func() string {
 	if err := conn.Do(ctx, conn.B().Subscribe().Channel(channelN).Build()).Error(); err != nil {
 		w.Fatal(err)
 	}
-	return func() string {
+	next := func() string {
 		w.Helper()
 		select {
 		case m := <-messages:
@@ -316,6 +316,19 @@ func (w *world) overhear() func() string {
 			return ""
 		}
 	}
+	// In a cluster, an earlier test's messages may still be on their way. Each node's marker follows its own.
+	const marker = "subscribed"
+	nodes := w.raw.Nodes()
+	for _, node := range nodes {
+		if err := node.Do(ctx, node.B().Publish().Channel(channelN).Message(marker).Build()).Error(); err != nil {
+			w.Fatal(err)
+		}
+	}
+	for range nodes {
+		for next() != marker {
+		}
+	}
+	return next
 }
 
 // value is a Fill of a value that lives an hour.

@@ -77,8 +77,8 @@ func TestCommandsPerOperation(t *testing.T) {
 		{"cold miss", w1, 2, 2, 9, func(i int) { get(c, cache.FromLoader, i) }},
 		{"hit in L2", w1, 0, 0, 0, func(i int) { get(c, cache.FromL2, i) }},
 		{"hit in L1", w2, 1, 0, 2, func(i int) { get(remote, cache.FromL1, i) }},
-		{"put", w1, 1, 1, 4, put},
-		{"invalidation", w1, 1, 1, 4, drop},
+		{"put", w1, 1, 1, 5, put}, // one command looks for a store's value (I43)
+		{"invalidation", w1, 1, 1, 5, drop},
 	} {
 		got := count(t, s, test.wire, n, test.op)
 		if got.trips != n*test.trips || got.scripts != n*test.scripts || got.commands != n*test.commands {
