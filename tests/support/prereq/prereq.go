@@ -42,6 +42,19 @@ func Node(t testing.TB) string {
 	return Program(t, "node", "install Node.js 20 or later")
 }
 
+// CurrentNode returns the path of the Node.js that environment.yaml pins, or calls [Missing].
+// Tests use it as the reference for features that older versions lack.
+func CurrentNode(t testing.TB) string {
+	t.Helper()
+	const howToGet = "set COCACHE_TEST_CURRENT_NODE to the directory with the node of tests/support/prereq/environment.yaml"
+	dir := os.Getenv("COCACHE_TEST_CURRENT_NODE")
+	path, err := exec.LookPath(filepath.Join(dir, "node"))
+	if dir == "" || err != nil {
+		Missing(t, "a current Node.js", howToGet)
+	}
+	return path
+}
+
 // Rust calls [Missing] unless cargo can build the Rust template without a network.
 func Rust(t testing.TB) {
 	t.Helper()
