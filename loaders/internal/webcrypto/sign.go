@@ -54,15 +54,17 @@ func (k *Key) Verify(p Params, signature, data []byte) (bool, error) {
 		return err == nil && rsa.VerifyPSS(public, k.hash, sum(k.hash, data), signature, options) == nil, err
 	case *ecdsa.PublicKey:
 		h, err := p.hash()
-		size := k.curveSize()
-		if err != nil || len(signature) != 2*size {
-			return false, err
-		}
-		return ecdsa.Verify(public, sum(h, data), integer(signature[:size]), integer(signature[size:])), nil
+		return err == nil && k.verifyPair(public, sum(h, data), signature), err
 	case ed25519.PublicKey:
 		return ed25519.Verify(public, data, signature), nil
 	}
 	return hmac.Equal(k.mac(data), signature), nil
+}
+
+// verifyPair verifies a signature in the encoding of joinPair.
+func (k *Key) verifyPair(public *ecdsa.PublicKey, digest, signature []byte) bool {
+	size := k.curveSize()
+	return len(signature) == 2*size && ecdsa.Verify(public, digest, integer(signature[:size]), integer(signature[size:]))
 }
 
 func (k *Key) mac(data []byte) []byte {

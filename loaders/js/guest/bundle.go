@@ -113,7 +113,7 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		Sourcemap: api.SourceMapExternal, SourcesContent: api.SourcesContentExclude,
 		LegalComments:    api.LegalCommentsInline, // at the end of the file, they would be listed by path
 		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify,
-		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: nodeResolver{root}.setup}, {Name: "aws-xml", Setup: usePortableXMLParser}},
+		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: resolveNodeModules}, {Name: "aws-xml", Setup: usePortableXMLParser}},
 	}
 	result := api.Build(options)
 	var meta metafile

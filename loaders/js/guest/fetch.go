@@ -36,6 +36,9 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 	}), cancel
 }
 
+// Environment returns the value of process.env.
+func (h webHost) Environment() goja.Value { return h.newEnv() }
+
 // helperMeter is a Host that measures a call by its thread's CPU clock, and so has to be told about
 // work on other goroutines.
 type helperMeter interface{ MeasureHelper() (stop func()) }

@@ -182,7 +182,8 @@ type run struct {
 	module   *goja.Object // nil until the top level starts
 	topLevel goja.Value   // its result, a promise if it awaits
 
-	lastTimerID int64
+	lastTimerID  int64
+	asyncContext *asyncContext // nil until the script sets a store
 
 	trampoline goja.Callable // calls tried; reused because creating a function is expensive
 	tried      func()

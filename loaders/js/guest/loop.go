@@ -24,6 +24,7 @@ func (r *run) try(f func() error) error {
 		}))
 	}
 	r.tried = func() { inner = f() }
+	r.asyncContext.enter(&r.firstFrame)
 	if _, err := r.trampoline(goja.Undefined()); err != nil {
 		return err
 	}
@@ -43,12 +44,12 @@ func (r *run) guarded(f func() error) error {
 func (r *run) async(work func(ctx context.Context) (finish func() (goja.Value, error))) goja.Value {
 	r.checkPending()
 	promise, resolve, reject := r.rt.NewPromise()
-	c := r.callState
+	c, frame := r.callState, r.asyncContext.frame()
 	c.pending++
 	c.wg.Go(func() {
 		finish := work(c.ctx)
 		select {
-		case c.done <- func() error { return r.finish(finish, resolve, reject) }:
+		case c.done <- func() error { return r.finish(finish, frame, resolve, reject) }:
 		case <-c.ctx.Done():
 		}
 	})
@@ -74,12 +75,13 @@ func (r *run) checkPending() {
 
 type settle = func(any) error
 
-func (r *run) finish(finish func() (goja.Value, error), resolve, reject settle) error {
+func (r *run) finish(finish func() (goja.Value, error), started *frame, resolve, reject settle) error {
 	var v goja.Value
 	err := r.try(func() (err error) {
 		v, err = finish()
 		return err
 	})
+	r.asyncContext.enter(started)
 	switch err := err.(type) {
 	case nil:
 		return resolve(v)
@@ -131,6 +133,7 @@ func (r *run) promiseOf(v goja.Value) (*goja.Promise, error) {
 		}
 	}
 	promise, resolve, _ := r.rt.NewPromise()
+	r.asyncContext.enter(&r.firstFrame)
 	if err := resolve(v); err != nil {
 		return nil, r.failure(err)
 	}

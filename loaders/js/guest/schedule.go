@@ -24,6 +24,7 @@ type callState struct {
 	hostErrors map[*goja.Object]error
 	timers     []*timer   // in the order in which they fire
 	uncaught   goja.Value // thrown by a callback; it fails the call
+	firstFrame frame
 
 	activity activityFilter
 	awaited  *goja.Promise // while the call is suspended

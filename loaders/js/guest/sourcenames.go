@@ -45,8 +45,6 @@ func nameSources(meta metafile, root, entry string) sourceNames {
 			_, bundled := meta.Inputs[i.Path]
 			switch _, named := n.files[i.Path]; {
 			case named || !bundled:
-			case strings.HasPrefix(i.Path, nodeNamespace+":"): // it may import unenv
-				visit(i.Path, i.Path)
 			case !hasNamespace(i.Path):
 				visit(i.Path, n.imported(file, i.Original, i.Path))
 			}
@@ -92,9 +90,6 @@ func (n sourceNames) imported(importer, specifier, file string) string {
 		pkg += "/" + name
 	}
 	if name, ok := inPackage(pkg, from, target); ok {
-		return name
-	}
-	if name, ok := inPackage("unenv", n.root, target); ok { // for one of Node's modules
 		return name
 	}
 	rest, _ := filepath.Rel(from, target) // an alias of tsconfig.json or package.json; both paths are absolute

@@ -132,6 +132,9 @@ func (r *run) message(v goja.Value) string {
 // errorText is an Error's name, message and the place where it was made.
 func errorText(o *goja.Object) string {
 	name, message := textMember(o, "name"), textMember(o, "message")
+	if global, ok := strings.CutSuffix(message, " is not defined"); ok {
+		message += alternatives[global]
+	}
 	text := message
 	switch {
 	case message == "":

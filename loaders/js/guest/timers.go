@@ -20,6 +20,7 @@ type timer struct {
 	interval time.Duration // 0 for a timer that fires once
 	callback goja.Callable
 	args     []goja.Value
+	frame    *frame
 }
 
 func (r *run) setTimeout(c goja.FunctionCall) goja.Value  { return r.setTimer(c, false) }
@@ -36,7 +37,7 @@ func (r *run) setTimer(c goja.FunctionCall, repeat bool) goja.Value {
 	}
 	r.checkPending()
 	r.lastTimerID++
-	t := &timer{id: r.lastTimerID, callback: callback}
+	t := &timer{id: r.lastTimerID, callback: callback, frame: r.asyncContext.frame()}
 	if len(c.Arguments) > 2 {
 		t.args = slices.Clone(c.Arguments[2:])
 	}
@@ -100,6 +101,7 @@ func (r *run) fireTimer() error {
 	if t.interval > 0 {
 		r.addTimer(t, t.interval)
 	}
+	r.asyncContext.enter(t.frame)
 	_, err := t.callback(r.rt.GlobalObject(), t.args...)
 	if thrown, ok := err.(*goja.Exception); ok {
 		webHost{r}.Uncaught(thrown.Value())

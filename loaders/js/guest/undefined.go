@@ -17,20 +17,21 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// alternatives are suggested for globals of Node and browsers.
+// alternatives are suggested for globals of Node, browsers and Cloudflare Workers.
 var alternatives = map[string]string{
 	"require":        `; bundle imports with "cocache-run loader build"`,
-	"process":        "; read configuration from ctx.settings",
-	"Buffer":         `; use Uint8Array, TextEncoder or btoa, or set globalThis.Buffer to that of "node:buffer" in the first module that you import`,
+	"WebAssembly":    "; scripts cannot run WebAssembly, so use a package in plain JavaScript, or write a Wasm loader",
+	"HTMLRewriter":   "; cocache does not support it, so bundle an HTML parser such as cheerio",
+	"WebSocketPair":  "; a loader cannot open sockets, so use fetch",
+	"__dirname":      "; a loader has no files, so import the data",
 	"XMLHttpRequest": "; use fetch",
-	"setImmediate":   "; use setTimeout",
 	"global":         "; use globalThis",
 	"window":         "; use globalThis",
 }
 
 // missingMembers matches properties of built-in objects that only other engines have.
 var missingMembers = regexp.MustCompile(`^(RegExp\.(\$[1-9]|lastMatch|lastParen|leftContext|rightContext)|` +
-	`Intl\.(DisplayNames|DurationFormat|ListFormat|Locale|PluralRules|RelativeTimeFormat|Segmenter|supportedValuesOf))$`)
+	`Intl\.(DisplayNames|DurationFormat|ListFormat|Locale|RelativeTimeFormat|Segmenter|supportedValuesOf))$`)
 
 // missingMember returns the name of an expression such as `RegExp.$1`, which is then treated
 // like a global variable.

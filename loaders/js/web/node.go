@@ -1,3 +1,88 @@
 package web
 
-func nodeParts() []part { return nil }
+// This file provides Node's modules and globals. Only what a script of ours implements or selects is
+// exported as working code. scripts/node-modules.cjs turns every other export of Node into an error.
+
+import (
+	_ "embed"
+	"encoding/json"
+	"strings"
+	"sync"
+
+	"github.com/dop251/goja"
+)
+
+// NodeRequire is the global function through which a bundle gets one of Node's modules.
+const NodeRequire = "__cocacheNodeModule"
+
+// nodeHost is a Host that supports the parts of Node that depend on the script and its calls.
+type nodeHost interface {
+	// Environment returns a new object with the script's settings.
+	Environment() goja.Value
+	// Stores returns the value that SetStores has set for the current asynchronous context, or nil.
+	Stores() goja.Value
+	SetStores(goja.Value)
+}
+
+func nodeParts() []part {
+	return []part{
+		{name: "node-modules", globals: []string{NodeRequire}, natives: nodeModuleNatives},
+		{name: "node-unsupported", globals: []string{"WebSocket"}},
+		{name: "node-async", globals: []string{"AsyncLocalStorage", "AsyncResource"}, natives: nodeHostNatives},
+		{name: "node-process", globals: []string{"process"}, natives: nodeHostNatives},
+		{name: "node-timers", globals: []string{"setImmediate", "clearImmediate"}},
+		{name: "node-buffer", globals: []string{"Buffer"}, natives: bufferNatives},
+		{name: "node-crypto", natives: nodeCryptoNatives},
+		{name: "node-keys", natives: nodeKeyNatives},
+		{name: "node-util", natives: cloneNatives},
+		{name: "node-assert"},
+		{name: "node-decoder"},
+		{name: "node-events"},
+		{name: "node-stream"},
+		{name: "node-buffer.gen.js"},
+		{name: "node-events.gen.js"},
+		{name: "node-inspect.gen.js"},
+		{name: "node-path.gen.js"},
+		{name: "node-punycode.gen.js"},
+		{name: "node-querystring.gen.js"},
+		{name: "node-stream.gen.js"},
+		{name: "node-url.gen.js"},
+	}
+}
+
+//go:embed scripts/node-exports.gen.json
+var nodeExportsJSON []byte
+
+// nodeExports describes the exports of each of Node's modules. node-modules.cjs has the format.
+var nodeExports = sync.OnceValue(func() (modules map[string]json.RawMessage) {
+	if err := json.Unmarshal(nodeExportsJSON, &modules); err != nil {
+		panic(err)
+	}
+	return modules
+})
+
+// IsNodeModule reports whether an import specifier names a module that NodeRequire returns.
+func IsNodeModule(specifier string) bool {
+	return nodeExports()[strings.TrimPrefix(specifier, "node:")] != nil
+}
+
+func nodeModuleNatives(r *Realm) members {
+	return members{
+		"isBuiltin": IsNodeModule,
+		"exportsOf": func(module string) goja.Value {
+			return r.parseJSON(goja.FunctionCall{Arguments: []goja.Value{r.rt.ToValue(string(nodeExports()[module]))}})
+		},
+	}
+}
+
+func nodeHostNatives(r *Realm) members {
+	host, ok := r.host.(nodeHost)
+	if !ok {
+		panic(r.rt.NewTypeError("process and AsyncLocalStorage are available only in a loader"))
+	}
+	return members{
+		"environment": host.Environment,
+		"stores":      host.Stores,
+		"setStores":   host.SetStores,
+	}
+}

@@ -42,7 +42,6 @@ func correctURLPattern(t *testing.T, source string) string {
 
 // checkEmbedded appends the result of footer to the library's code. footer may be nil.
 func checkEmbedded(t *testing.T, library, entry, script string, footer func(*testing.T, string) string) {
-	target := filepath.Join("../../../loaders/js/web/scripts", script)
 	dir := filepath.Join(prereq.NodeModules(t, "."), library)
 	source := string(readFile(t, filepath.Join(dir, entry)))
 	if footer != nil {
@@ -50,18 +49,27 @@ func checkEmbedded(t *testing.T, library, entry, script string, footer func(*tes
 	}
 	result := api.Transform(source, api.TransformOptions{
 		Format: api.FormatCommonJS, Target: api.ES2022, MinifyWhitespace: true, LineLimit: 200,
-		Banner: "// Code generated from " + library + " by \"go test ./tests/ecosystem/npm -run Embedded -update\". DO NOT EDIT.\n/*\n" +
-			string(readFile(t, filepath.Join(dir, "LICENSE"))) + "*/",
+		Banner: generatedBanner(t, library),
 	})
 	if len(result.Errors) > 0 {
 		t.Fatal(result.Errors[0].Text)
 	}
+	checkGenerated(t, script, result.Code)
+}
+
+func generatedBanner(t *testing.T, library string) string {
+	return "// Code generated from " + library + " by \"go test ./tests/ecosystem/npm -run Embedded -update\". DO NOT EDIT.\n/*\n" +
+		string(readFile(t, filepath.Join(prereq.NodeModules(t, "."), library, "LICENSE"))) + "*/"
+}
+
+func checkGenerated(t *testing.T, script string, code []byte) {
+	target := filepath.Join("../../../loaders/js/web/scripts", script)
 	if *update {
-		if err := os.WriteFile(target, result.Code, 0o644); err != nil {
+		if err := os.WriteFile(target, code, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if !bytes.Equal(readFile(t, target), result.Code) {
+	if !bytes.Equal(readFile(t, target), code) {
 		t.Errorf("%s is out of date; run this test with -update", target)
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 func TestPackages(t *testing.T) {
 	prereq.NodeModules(t, ".")
-	forEachLoader(t, "testdata/packages/*.js", func(t *testing.T, got, want []byte) {
+	forEachLoader(t, prereq.Node(t), "testdata/packages/*.js", func(t *testing.T, got, want []byte) {
 		if !bytes.Equal(got, want) {
 			t.Errorf("\ncocache: %s\nNode.js: %s", got, want)
 		}
@@ -32,14 +32,27 @@ func TestPackages(t *testing.T) {
 
 // TestWebAPIs runs loaders that return one result per named case.
 func TestWebAPIs(t *testing.T) {
-	forEachLoader(t, "testdata/apis/*.js", func(t *testing.T, got, want []byte) {
-		ours := decodeCases(t, got)
-		for name, expected := range decodeCases(t, want) {
-			if !bytes.Equal(ours[name], expected) {
-				t.Errorf("%s:\ncocache: %s\nNode.js: %s", name, ours[name], expected)
+	forEachLoader(t, prereq.Node(t), "testdata/apis/*.js", compareCases)
+}
+
+// TestNodeModules does the same with Node's own modules and globals.
+func TestNodeModules(t *testing.T) {
+	forEachLoader(t, prereq.CurrentNode(t), "testdata/node/*.js", compareCases)
+}
+
+func compareCases(t *testing.T, got, want []byte) {
+	ours := decodeCases(t, got)
+	for name, expected := range decodeCases(t, want) {
+		var gotItems, wantItems []json.RawMessage
+		if json.Unmarshal(ours[name], &gotItems) != nil || json.Unmarshal(expected, &wantItems) != nil || len(gotItems) != len(wantItems) {
+			gotItems, wantItems = []json.RawMessage{ours[name]}, []json.RawMessage{expected}
+		}
+		for i := range wantItems {
+			if !bytes.Equal(gotItems[i], wantItems[i]) {
+				t.Errorf("%s, item %d:\ncocache: %s\nNode.js: %s", name, i, gotItems[i], wantItems[i])
 			}
 		}
-	})
+	}
 }
 
 func decodeCases(t *testing.T, result []byte) (cases map[string]json.RawMessage) {
@@ -51,8 +64,8 @@ func decodeCases(t *testing.T, result []byte) (cases map[string]json.RawMessage)
 }
 
 // forEachLoader bundles each matching file and runs it in both engines.
-func forEachLoader(t *testing.T, pattern string, compare func(t *testing.T, got, want []byte)) {
-	node, base := prereq.Node(t), startOrigin(t)
+func forEachLoader(t *testing.T, node, pattern string, compare func(t *testing.T, got, want []byte)) {
+	base := startOrigin(t)
 	entries, err := filepath.Glob(pattern)
 	if err != nil || len(entries) == 0 {
 		t.Fatalf("no files match %s: %v", pattern, err)

@@ -1,0 +1,127 @@
+// Buffer. The library handles numbers and memory. Text and searching are native, because the library
+// is slow at them and differs from Node.
+
+/**
+ * @type {{
+ *   encode(text: string, encoding: string): ArrayBuffer,
+ *   decode(bytes: Uint8Array, encoding: string): string,
+ *   index(bytes: Uint8Array, wanted: Uint8Array): number,
+ *   lastIndex(bytes: Uint8Array, wanted: Uint8Array): number,
+ * }}
+ */
+const native = require("native");
+const { Buffer } = require("./node-buffer.gen.js");
+
+const { from } = Buffer;
+const { copy, equals } = Buffer.prototype;
+
+/** @type {Record<string, string | undefined>} */
+const encodings = Object.assign(Object.create(null), {
+  utf8: "utf8", "utf-8": "utf8", hex: "hex", base64: "base64", base64url: "base64url", ascii: "ascii",
+  latin1: "latin1", binary: "latin1", utf16le: "utf16le", "utf-16le": "utf16le", ucs2: "utf16le", "ucs-2": "utf16le",
+});
+
+/** @param {unknown} name of an encoding */
+function canonicalEncoding(name = "utf8") {
+  const encoding = encodings[`${name}`.toLowerCase()];
+  if (!encoding) throw Object.assign(new TypeError(`Unknown encoding: ${name}`), { code: "ERR_UNKNOWN_ENCODING" });
+  return encoding;
+}
+
+/** @param {string} text @param {unknown} [encoding] */
+function encode(text, encoding) {
+  return from(native.encode(text, canonicalEncoding(typeof encoding === "string" && encoding ? encoding : undefined)));
+}
+
+/** @param {Uint8Array} bytes @param {number} [start] @param {number} [end] */
+const range = (bytes, start = 0, end = bytes.length) => new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start);
+
+/** @param {Uint8Array} bytes which the library accepts only as a Buffer */
+const asBuffer = (bytes) => bytes instanceof Uint8Array ? from(bytes.buffer, bytes.byteOffset, bytes.length) : bytes;
+
+/** @param {unknown} value @param {number} limit */
+const clamp = (value, limit) => Math.min(Math.max(Math.trunc(Number(value)) || 0, 0), limit);
+
+/**
+ * @param {Uint8Array} bytes @param {boolean} backwards
+ * @param {string | number | Uint8Array} value @param {unknown} offset @param {unknown} encoding
+ * @returns {number}
+ */
+function search(bytes, backwards, value, offset, encoding) {
+  if (typeof offset === "string") return search(bytes, backwards, value, undefined, offset);
+  const wanted = typeof value === "string" ? encode(value, encoding) : typeof value === "number" ? Uint8Array.of(value) : value;
+  if (!(wanted instanceof Uint8Array)) throw new TypeError("the value to search for must be a string, a number or a Uint8Array");
+  let start = Math.trunc(Number(offset));
+  if (Number.isNaN(start)) start = backwards ? bytes.length : 0;
+  if (start < 0) start += bytes.length;
+  if (wanted.length === 0) return clamp(start, bytes.length);
+  if (backwards && start < 0) return -1;
+  const first = backwards ? 0 : clamp(start, bytes.length);
+  const found = backwards
+    ? native.lastIndex(range(bytes, 0, clamp(start + wanted.length, bytes.length)), wanted)
+    : native.index(range(bytes, first), wanted);
+  if (found < 0) return -1;
+  const misaligned = (first + found) % 2 === 1 && encodings[`${encoding}`.toLowerCase()] === "utf16le";
+  if (!misaligned) return first + found;
+  return search(bytes, backwards, wanted, first + found + (backwards ? -1 : 1), encoding);
+}
+
+Object.assign(Buffer, {
+  /** @param {unknown} name */
+  isEncoding: (name) => typeof name === "string" && name.toLowerCase() in encodings,
+
+  /** @param {unknown} value @param {unknown} [encodingOrOffset] @param {number} [length] */
+  from: (value, encodingOrOffset, length) =>
+    typeof value === "string" ? encode(value, encodingOrOffset) : from(value, encodingOrOffset, length),
+
+  /** @param {unknown} value @param {unknown} [encoding] */
+  byteLength(value, encoding) {
+    if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) return value.byteLength;
+    if (typeof value !== "string") throw new TypeError("Buffer.byteLength: expected a string, a typed array or an ArrayBuffer");
+    const name = encodings[`${encoding}`.toLowerCase()];
+    // Node does not look for invalid characters.
+    if (name === "hex") return value.length >>> 1;
+    if (name?.startsWith("base64")) return (value.replace(/==?$/, "").length * 3) >>> 2;
+    return encode(value, name).length;
+  },
+});
+
+/** @type {Record<string, unknown> & ThisType<Uint8Array>} */
+const methods = {
+  /** @param {unknown} [encoding] @param {unknown} [start] @param {unknown} [end] */
+  toString(encoding, start = 0, end = this.length) {
+    const first = clamp(start, this.length), last = clamp(end, this.length);
+    return first < last ? native.decode(range(this, first, last), canonicalEncoding(encoding)) : "";
+  },
+
+  /** @param {string} text @param {(number | string | undefined)[]} rest an offset, a length and an encoding, each optional */
+  write(text, ...rest) {
+    const encoding = canonicalEncoding(rest.find((argument) => typeof argument === "string") || undefined);
+    const [offset = 0, length = this.length] = rest.filter((argument) => typeof argument !== "string");
+    if (![offset, length].every((n) => Number.isInteger(n) && n >= 0 && n <= this.length)) {
+      throw Object.assign(new RangeError(`the offset and the length must be from 0 to ${this.length}`), { code: "ERR_OUT_OF_RANGE" });
+    }
+    const bytes = encode(text, encoding);
+    let size = Math.min(bytes.length, length, this.length - offset);
+    // No character is written in part.
+    if (encoding === "utf16le") size -= size % 2;
+    while (encoding === "utf8" && size < bytes.length && bytes[size] >> 6 === 2) size--;
+    this.set(range(bytes, 0, size), offset);
+    return size;
+  },
+
+  /** @param {string | number | Uint8Array} value @param {unknown} [offset] @param {unknown} [encoding] */
+  indexOf(value, offset, encoding) { return search(this, false, value, offset, encoding); },
+
+  /** @param {string | number | Uint8Array} value @param {unknown} [offset] @param {unknown} [encoding] */
+  lastIndexOf(value, offset, encoding) { return search(this, true, value, offset, encoding); },
+
+  /** @param {Uint8Array} other */
+  equals(other) { return equals.call(this, asBuffer(other)); },
+
+  /** @param {Uint8Array} target @param {number[]} positions */
+  copy(target, ...positions) { return copy.call(this, asBuffer(target), ...positions); },
+};
+Object.assign(Buffer.prototype, methods, { toLocaleString: methods.toString });
+
+module.exports = { Buffer, canonicalEncoding, kMaxLength: 2 ** 31 - 1 };

@@ -1,0 +1,15 @@
+// EventEmitter. The library's is a class, but Node's can also be called from an older kind of constructor.
+
+const Library = require("./node-events.gen.js");
+
+/** @this {object} @param {object} [options] */
+function EventEmitter(options) {
+  if (!Object.hasOwn(this, "_events")) Object.assign(this, new Library(options));
+}
+EventEmitter.prototype = Object.assign(Library.prototype, { constructor: EventEmitter });
+
+for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(Library))) {
+  if (!Object.hasOwn(EventEmitter, name) && name !== "init") Object.defineProperty(EventEmitter, name, member);
+}
+
+module.exports = Object.defineProperty(EventEmitter, "EventEmitter", { value: EventEmitter, enumerable: true });

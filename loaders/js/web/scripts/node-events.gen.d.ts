@@ -1,0 +1,2 @@
+declare const Library: { new (options?: object): object; prototype: object }
+export = Library

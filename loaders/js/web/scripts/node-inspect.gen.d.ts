@@ -1,0 +1,2 @@
+declare const library: Record<string, (...args: unknown[]) => string>
+export = library

@@ -1,0 +1,92 @@
+// Node's modules. Each has the members that are listed here, and Node's constants. Its other exports throw.
+
+/**
+ * @typedef {Record<string, unknown>} Members
+ * @typedef {{functions?: string[], objects?: string[], constants?: Members}} Exports
+ */
+
+/** @type {{isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
+const native = require("native");
+const { unsupported } = require("./node-unsupported.cjs");
+
+/** @param {object} source @param {string} names separated by spaces */
+const pick = (source, names) => Object.fromEntries(names.split(" ").map((name) => [name, Reflect.get(source, name)]));
+
+/** Packages create an agent when they are imported. No request can use it. */
+function Agent() {}
+
+/** @param {string} name of a channel, which never has subscribers */
+const channel = (name) => ({ name, hasSubscribers: false, publish() {} });
+
+/** @type {Record<string, (() => object) | undefined>} */
+const implementations = {
+  assert: () => require("./node-assert.cjs").assert,
+  "assert/strict": () => require("./node-assert.cjs").strict,
+  async_hooks: () => ({ ...require("./node-async.cjs") }),
+  buffer: () => ({ ...require("./node-buffer.cjs"), ...require("./blob.cjs"), ...pick(globalThis, "atob btoa") }),
+  crypto: () => require("./node-crypto.cjs"),
+  diagnostics_channel: () => ({ channel, hasSubscribers: () => false, tracingChannel: () => ({ hasSubscribers: false }) }),
+  events: () => require("./node-events.cjs"),
+  fs: () => ({ existsSync: () => false }),
+  http: () => ({ Agent }),
+  https: () => ({ Agent }),
+  module: () => ({ createRequire: () => load, isBuiltin: native.isBuiltin }),
+  os: () => ({ endianness: () => "LE" }),
+  path: () => require("./node-util.cjs").path(),
+  perf_hooks: () => ({ ...require("./performance.cjs") }),
+  punycode: () => require("./node-punycode.gen.js"),
+  querystring: () => require("./node-querystring.gen.js"),
+  stream: () => require("./node-stream.cjs").Stream,
+  "stream/consumers": () => require("./node-stream.cjs").consumers,
+  "stream/promises": () => require("./node-stream.gen.js").promises,
+  "stream/web": () => ({ ...require("./streams.cjs"), ...require("./transforms.cjs") }),
+  string_decoder: () => require("./node-decoder.cjs"),
+  timers: () => pick(globalThis, "setTimeout clearTimeout setInterval clearInterval setImmediate clearImmediate"),
+  "timers/promises": () => require("./node-timers.cjs").promises,
+  tty: () => ({ isatty: () => false }),
+  url: () => require("./node-util.cjs").url(),
+  util: () => require("./node-util.cjs").util,
+  "util/types": () => require("./node-util.cjs").types,
+  worker_threads: () => ({ isMainThread: true, parentPort: null, workerData: null, threadId: 0 }),
+};
+
+/** @type {Record<string, (() => object) | undefined>} modules that are complete elsewhere */
+const aliases = {
+  console: () => console,
+  process: () => require("./node-process.cjs").process,
+  "path/posix": () => load("path"),
+  sys: () => load("util"),
+};
+
+/** @param {string} name */
+function complete(name) {
+  const module = /** @type {Members} */ (implementations[name]?.() ?? {});
+  const { functions = [], objects = [], constants = {} } = native.exportsOf(name);
+  for (const key of functions) module[key] ??= unsupported(`${name}.${key}`);
+  for (const key of Object.keys(constants)) module[key] ??= constants[key];
+  for (const key of objects.filter((key) => !(key in module))) {
+    const inner = `${name}/${key}`;
+    const enumerable = native.isBuiltin(inner); // so that copying the module does not throw
+    const get = enumerable ? () => load(inner) : unsupported(`${name}.${key}`);
+    Object.defineProperty(module, key, { get, enumerable, configurable: true });
+  }
+  return module;
+}
+
+/** @type {Record<string, object>} */
+const loaded = Object.create(null);
+
+/**
+ * @param {string} specifier
+ * @returns {object}
+ */
+function load(specifier) {
+  if (!native.isBuiltin(specifier)) {
+    const error = new Error(`Cannot find module '${specifier}': it is neither bundled nor provided by cocache`);
+    throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
+  }
+  const name = specifier.startsWith("node:") ? specifier.slice("node:".length) : specifier;
+  return loaded[name] ??= aliases[name]?.() ?? complete(name);
+}
+
+module.exports = { __cocacheNodeModule: load };

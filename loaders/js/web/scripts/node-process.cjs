@@ -1,0 +1,42 @@
+// The global process. It lacks versions.node, so that packages keep choosing their code for the web.
+
+/** @type {{environment(): Record<string, string>}} */
+const native = require("native");
+
+/** @param {[number, number]} [since] */
+function hrtime(since = [0, 0]) {
+  const nanoseconds = Math.round((performance.now() - since[0] * 1e3) * 1e6) - since[1];
+  return [Math.floor(nanoseconds / 1e9), nanoseconds % 1e9];
+}
+hrtime.bigint = () => BigInt(Math.round(performance.now() * 1e6));
+
+/** @param {"log" | "error"} level */
+const output = (level) => ({
+  /** @param {unknown} text */
+  write(text) {
+    console[level](`${text}`.trimEnd());
+    return true;
+  },
+});
+
+/** @returns {object} the process, which has no events: it gets no signals, and never exits */
+const ignoreListener = () => process;
+
+const process = {
+  env: native.environment(),
+  version: "v22.0.0", // packages compare it to learn which functions of node:crypto exist
+  versions: {},
+  platform: "linux",
+  argv: [],
+  cwd: () => "/",
+  hrtime,
+  stdout: output("log"),
+  stderr: output("error"),
+  /** @param {(...args: unknown[]) => void} callback @param {unknown[]} args */
+  nextTick(callback, ...args) { require("./scope.cjs").queueMicrotask(() => callback(...args)); },
+  /** @param {unknown} warning */
+  emitWarning(warning) { console.warn(`${warning}`); },
+  on: ignoreListener, once: ignoreListener, off: ignoreListener, addListener: ignoreListener, removeListener: ignoreListener,
+};
+
+module.exports = { process };

@@ -1,0 +1,2 @@
+declare const library: object
+export = library

@@ -1,0 +1,2 @@
+declare const library: Record<string, (value: unknown) => unknown>
+export = library

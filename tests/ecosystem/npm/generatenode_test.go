@@ -1,0 +1,126 @@
+package npm_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/evanw/esbuild/pkg/api"
+
+	"github.com/cocache/cocache/tests/support/prereq"
+)
+
+// TestEmbeddedNodeLibraries checks that the binary embeds the pinned versions of the libraries behind Node's modules.
+func TestEmbeddedNodeLibraries(t *testing.T) {
+	const unenv = "unenv/dist/runtime/node/"
+	for script, l := range map[string]nodeLibrary{
+		"node-buffer.gen.js":      {"unenv", unenv + "internal/buffer/buffer.mjs", "", "./stacktrace.cjs"},
+		"node-events.gen.js":      {"unenv", unenv + "events.mjs", ".default", "./dispose.cjs"},
+		"node-punycode.gen.js":    {"unenv", unenv + "punycode.mjs", ".default", ""},
+		"node-querystring.gen.js": {"unenv", unenv + "querystring.mjs", ".default", ""},
+		"node-url.gen.js":         {"unenv", unenv + "url.mjs", "", ""},
+		"node-path.gen.js":        {"path-browserify", "path-browserify/index.js", "", ""},
+		"node-inspect.gen.js":     {"node-inspect-extracted", "node-inspect-extracted/dist/inspect.js", "", "./stacktrace.cjs"},
+		"node-stream.gen.js":      {"readable-stream", "readable-stream/lib/stream.js", "", "./stacktrace.cjs"},
+	} {
+		checkGenerated(t, script, l.bundle(t))
+	}
+
+	names := exec.CommandContext(t.Context(), prereq.Node(t), "testdata/node-exports.mjs")
+	names.Stderr = t.Output()
+	table, err := names.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkGenerated(t, "node-exports.gen.json", table)
+}
+
+type nodeLibrary struct {
+	name, entry string
+	member      string // selects what the script exports
+	needs       string // a part of the platform that patches built-in objects, if any
+}
+
+// platformImports are the libraries' imports that the platform provides.
+var platformImports = map[string]string{
+	"abort-controller": `require("./abort.cjs")`,
+	"buffer":           `require("./node-buffer.cjs")`,
+	"events":           `require("./node-events.cjs")`,
+	"node:async_hooks": `require("./node-async.cjs")`,
+	"node:path":        `require("./node-path.gen.js")`,
+	"node:querystring": `require("./node-querystring.gen.js")`,
+	"process/":         `require("./node-process.cjs").process`,
+	"string_decoder/":  `require("./node-decoder.cjs")`,
+}
+
+// corrections are replacements in the libraries' sources, by file name.
+var corrections = map[string][][2]string{
+	"internal/events/events.mjs": {
+		{asyncIteratorPrototype, "{}"},
+		{"const AbortError = Error;", `class AbortError extends Error { name = "AbortError"; code = "ABORT_ERR" }`},
+	},
+}
+
+// asyncIteratorPrototype does not exist once esbuild has turned async generators into plain functions.
+const asyncIteratorPrototype = "Object.getPrototypeOf(Object.getPrototypeOf(async function* () {}).prototype)"
+
+// resumeAfterAwait is the fault in esbuild's async generators that package guest corrects in users' scripts.
+var resumeAfterAwait = regexp.MustCompile(`==="return"(\?k\d*:"next",(v\d*\[1\])\?)`)
+
+func (l nodeLibrary) bundle(t *testing.T) []byte {
+	modules, err := filepath.Abs(prereq.NodeModules(t, "."))
+	if err != nil {
+		t.Fatal(err)
+	}
+	source := fmt.Sprintf("module.exports = require(%q)%s", "./"+l.entry, l.member)
+	if l.needs != "" {
+		source = fmt.Sprintf("require(%q);%s", l.needs, source)
+	}
+	result := api.Build(api.BuildOptions{
+		Stdin:         &api.StdinOptions{Contents: source, ResolveDir: modules},
+		AbsWorkingDir: modules, Bundle: true, Format: api.FormatCommonJS, Platform: api.PlatformBrowser,
+		Target: api.ES2022, Supported: map[string]bool{"async-generator": false, "for-await": false},
+		MinifyWhitespace: true, LegalComments: api.LegalCommentsEndOfFile, LineLimit: 200,
+		Banner:  map[string]string{"js": generatedBanner(t, l.name)},
+		Plugins: []api.Plugin{{Name: "platform", Setup: importFromPlatform}, {Name: "corrections", Setup: correctSources}},
+	})
+	if len(result.Errors) > 0 {
+		t.Fatal(api.FormatMessages(result.Errors, api.FormatMessagesOptions{}))
+	}
+	return resumeAfterAwait.ReplaceAll(result.OutputFiles[0].Contents, []byte(`==="return"&&$2$1`))
+}
+
+func importFromPlatform(b api.PluginBuild) {
+	b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
+		switch {
+		case platformImports[a.Path] != "":
+			return api.OnResolveResult{Path: a.Path, Namespace: "platform"}, nil
+		case a.Namespace == "platform" || filepath.Ext(a.Path) == ".cjs":
+			return api.OnResolveResult{Path: a.Path, External: true}, nil
+		}
+		return api.OnResolveResult{}, nil
+	})
+	b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: "platform"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+		return api.OnLoadResult{Contents: new("module.exports = " + platformImports[a.Path])}, nil
+	})
+}
+
+func correctSources(b api.PluginBuild) {
+	for file, replacements := range corrections {
+		b.OnLoad(api.OnLoadOptions{Filter: regexp.QuoteMeta(file) + "$"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+			data, err := os.ReadFile(a.Path)
+			source := string(data)
+			for _, r := range replacements {
+				if err == nil && !strings.Contains(source, r[0]) {
+					err = fmt.Errorf("%s lacks %q; check whether it still needs that correction", file, r[0])
+				}
+				source = strings.ReplaceAll(source, r[0], r[1])
+			}
+			return api.OnLoadResult{Contents: &source}, err
+		})
+	}
+}
