@@ -44,7 +44,7 @@ func TestLibraries(t *testing.T) {
 	}{
 		{"go", "testdata/go/*.go", s.buildGo},
 		{"rust", "testdata/rust/*.rs", s.buildRust},
-		{"npm", "testdata/npm/*.js", s.buildScript},
+		{"npm", "testdata/npm/*.js*", s.buildScript},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			t.Parallel()

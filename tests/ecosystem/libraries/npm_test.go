@@ -23,7 +23,7 @@ const config :Workerd.Config = (
     (name = "main", worker = (
       modules = [(name = "main", esModule = embed "worker.js")],
       bindings = [(name = "origin", text = %q)],
-      compatibilityDate = "2026-01-01",
+      compatibilityDate = "2026-12-01",
       compatibilityFlags = ["nodejs_compat"],
     )),
     (name = "internet", network = (allow = ["local"])),

@@ -1,6 +1,7 @@
 package libraries
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +16,7 @@ func startOrigin(t *testing.T, other string) string {
 	mux.Handle("/files/", http.StripPrefix("/files/", http.FileServer(http.Dir("testdata/origin"))))
 	mux.HandleFunc("/echo", echo)
 	mux.HandleFunc("/echo/", echo)
+	mux.HandleFunc("/api/", echoJSON)
 	mux.HandleFunc("POST /test.Mirror/Reflect", mirror)
 	addResponsePaths(mux)
 	addRedirectPaths(mux, other)
@@ -53,4 +55,13 @@ func echo(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/plain")
 	_, _ = fmt.Fprintf(w, "%s\n%s", text, body)
+}
+
+// echoJSON describes a request to a client that expects JSON. The result is also a GraphQL response.
+func echoJSON(w http.ResponseWriter, r *http.Request) {
+	description := httptest.NewRecorder()
+	echo(description, r)
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(description.Code)
+	_ = json.NewEncoder(w).Encode(map[string]any{"data": map[string]string{"request": description.Body.String()}})
 }

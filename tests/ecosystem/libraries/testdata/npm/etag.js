@@ -1,5 +1,4 @@
 //case:ci
-//case:refused crypto.hash is not implemented
 //case:key /article.md
 //case:key /items.json
 

@@ -1,0 +1,13 @@
+//case:ci
+//case:key /?text=hello
+//case:key /?text=Za%C5%BC%C3%B3%C5%82%C4%87%20%26%20%F0%9F%8D%A3
+
+import { sign, unsign } from "cookie-signature"
+
+export default {
+  fetch(request) {
+    const text = new URL(request.url).searchParams.get("text")
+    const signed = sign(text, "secret")
+    return Response.json([signed, unsign(signed, "secret"), unsign(signed, "another secret")])
+  },
+}
