@@ -5,8 +5,10 @@ package httploader
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 	"unsafe"
 
@@ -23,7 +25,7 @@ const namespaceLifetime = httpfield.MaxSeconds * time.Second
 const handlerPassTTL = 10 * time.Second
 
 // NewHandler returns a Loader whose origin is the fetch handler of a script. Of c, only the stale windows,
-// MaxValueBytes and KeyOrigin apply. It has nothing to close.
+// MaxValueBytes, KeyOrigin and Warn apply. It has nothing to close.
 func NewHandler(script loader.Loader, c Config) *Loader {
 	c.PassTTL = handlerPassTTL
 	return &Loader{config: c, handler: script}
@@ -132,6 +134,7 @@ func (d *load) runHandler(ctx context.Context, req loader.Request) (loader.Resul
 	case resp == nil:
 		return d.wrap(result)
 	}
+	d.warnOfUnlistedVary(resp.Header)
 	plan := d.planOfHandler(resp, &result)
 	if plan.reason == Cacheable {
 		result.Value, err = d.encodeForSite(resp, plan.meta)
@@ -149,6 +152,30 @@ func (d *load) runHandler(ctx context.Context, req loader.Request) (loader.Resul
 	marker, err := d.marker(resp.Response, plan.reason, 0)
 	d.fill.deliver(resp.Response)
 	return marker, err
+}
+
+// warnOfUnlistedVary reports, once, that a response depends on a request header that the handler never gets.
+func (d *load) warnOfUnlistedVary(response http.Header) {
+	s := &d.request.site
+	if !s.isVisit || d.config.Warn == nil {
+		return
+	}
+	for member := range httpfield.Members(response["Vary"]) {
+		name := strings.ToLower(member)
+		// The handler always gets Host, and the cache negotiates the coding itself.
+		if name == "*" || name == "host" || name == "accept-encoding" || slices.Contains(s.names, name) {
+			continue
+		}
+		message := fmt.Sprintf("the fetch handler's response varies by %.100q, but the handler does not get that header; "+
+			"add it to the route's loader-headers", member)
+		if name == "origin" {
+			message += ", or replace the CORS middleware with the route's cors"
+		}
+		if !d.varyWarned.Swap(true) {
+			d.config.Warn(message)
+		}
+		return
+	}
 }
 
 // encodeForSite returns a value that is only for the requests with the same scheme, host and spelling.

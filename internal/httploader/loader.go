@@ -55,6 +55,8 @@ type Config struct {
 	Headers map[string]string
 	// KeyOrigin is the scheme and host that a fetch handler sees for a reader that has only a key. It may be empty.
 	KeyOrigin string
+	// Warn, which may be nil, logs a likely mistake of a fetch handler.
+	Warn func(message string)
 	// Buffers limits the memory of responses that are being stored or sent.
 	Buffers buffers.Share
 }
@@ -75,6 +77,8 @@ type Loader struct {
 	hooks  atomic.Pointer[Hooks]
 
 	handler loader.Loader // takes the place of fetch; nil unless the Loader is from NewHandler
+
+	varyWarned atomic.Bool // see warnOfUnlistedVary
 
 	wholeRequests sync.Map // of keys; see mayRequestWhole
 }

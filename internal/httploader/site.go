@@ -24,6 +24,7 @@ const handlerKeySyntax = "the key of a fetch handler must be a UTF-8 path withou
 type site struct {
 	scheme, host string // the scheme includes "://"
 	isNamed      bool   // see caller.Request.HostIsNamed
+	isVisit      bool   // a route has made it, so names are known
 	key          string // as the client has spelled it
 	names        []string
 	headers      map[string]string
@@ -59,7 +60,7 @@ var (
 
 // DescribeVisit makes the zero r a visit to the handler of l. Returning a Request would slow down hits.
 func DescribeVisit(r *Request, l *Loader, v *Visit) error {
-	s := site{scheme: "http://", host: cmp.Or(v.Client.Host, "localhost"), names: v.Names, headers: v.Headers}
+	s := site{scheme: "http://", host: cmp.Or(v.Client.Host, "localhost"), names: v.Names, headers: v.Headers, isVisit: true}
 	if v.Client.TLS != nil {
 		s.scheme = "https://"
 	}

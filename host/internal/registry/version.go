@@ -210,6 +210,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 func (v *Version) handlerOrigin() *httploader.Loader {
 	p := v.config.Policy.WithDefaults()
 	c := httploader.Config{StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, MaxValueBytes: p.Limits.MaxValueBytes}
+	c.Warn = v.source.LogWarning
 	if host := v.config.Loader.RouteHost; host != "" {
 		c.KeyOrigin = likelyScheme(&v.entry.registry.View().Config.Listen.Proxy) + "://" + host
 	}

@@ -138,3 +138,25 @@ func TestHandlerReachesItsOrigin(t *testing.T) {
 		t.Errorf("an origin outside the allow list: %v", err)
 	}
 }
+
+func TestVaryOnAHeaderThatTheHandlerLacksIsLogged(t *testing.T) {
+	t.Parallel()
+	in := start(t, listeners+embedded+
+		"routes: [{ path: /listed, namespace: app, loader-headers: X-Listed }, { path: /, namespace: app }]\n"+
+		`namespaces: { app: { tags: true, loader: { js: { isolation: trusted, inline: 'export default { fetch(request) {`+
+		` const name = request.url.split("/").pop(); console.log("served", name);`+
+		` return new Response("ok", { headers: { Vary: "Accept-Encoding, " + name } }) } }' } } } }`+"\n")
+	in.expect("GET /listed/X-Listed", http.StatusOK, "ok")
+	in.call("GET", "app/keys/%2FX-Without-Route", "")
+	for _, path := range []string{"/Origin", "/again/Origin", "/Host"} {
+		in.expect("GET "+path, http.StatusOK, "ok")
+	}
+	var log string
+	servicetest.Eventually(t, "the log has the last call", func() bool {
+		log = in.call("GET", "app/logs", "")
+		return strings.Contains(log, "served Host")
+	})
+	if strings.Count(log, "does not get that header") != 1 || !strings.Contains(log, "the route's cors") {
+		t.Errorf("want one warning, which names cors:\n%s", log)
+	}
+}
