@@ -47,20 +47,24 @@ func (f rolloutFlags) query() url.Values {
 
 type deployCommand struct {
 	Namespace string `arg:"" help:"Namespace with loader.deployable."`
-	File      string `arg:"" help:"A .js or .ts loader, whose imports are bundled, or a .wasm module."`
+	File      string `arg:"" help:"A .js, .ts, .jsx or .tsx loader, whose imports are bundled, or a .wasm module."`
 	Minify    bool   `help:"Minify a script."`
 	rolloutFlags
 }
 
 // Run uploads the loader and follows its rollout.
 func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
-	artifact, err := orAbandon(ctx, func() (author.Artifact, error) { return author.ReadArtifact(d.File, d.Minify) })
+	artifact, err := orAbandon(ctx, func() (author.Artifact, error) {
+		artifact, err := author.ReadArtifact(d.File, d.Minify)
+		if err == nil {
+			artifact.Warnings = artifact.CodeWarnings(d.File)
+		}
+		return artifact, err
+	})
 	if err != nil {
 		return err
 	}
-	for _, warning := range artifact.Warnings {
-		_, _ = fmt.Fprintln(io.err, "warning:", escapeControls(warning))
-	}
+	_ = printWarnings(io, artifact.Warnings) // a closed stderr must not stop the deployment
 	return d.submit(ctx, io, api, d.Namespace, request{method: http.MethodPost, path: client.Namespace(d.Namespace) + "/deployments", query: d.query(),
 		header: contentType(artifact.ContentType), body: bytes.NewReader(artifact.Code)})
 }

@@ -267,6 +267,13 @@ func (c loaderCall) Run(ctx context.Context, io *streams) error {
 	if c.Batch && len(c.Header) > 0 {
 		return misuse("--header cannot be combined with --batch, because a load for a caller has one key")
 	}
+	warnings, err := orAbandon(ctx, func() ([]string, error) { return l.CodeWarnings(), nil })
+	if err != nil {
+		return err
+	}
+	if err := printWarnings(io, warnings); err != nil {
+		return err
+	}
 	calls, err := l.Call(author.WithHeaders(ctx, c.Header), keys, c.Batch)
 	if err != nil {
 		return err

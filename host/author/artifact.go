@@ -36,7 +36,7 @@ func ReadArtifact(file string, minify bool) (Artifact, error) {
 	}
 	script, sources, warnings, err := guest.BundleSources(file, minify)
 	if err == nil {
-		script, warnings, err = fitLimit(script, warnings)
+		script, warnings, err = fitLimit(script, warnings, minify)
 	}
 	return Artifact{ContentType: scriptType, Code: script, Warnings: warnings, sources: sources}, err
 }

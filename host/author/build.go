@@ -47,7 +47,7 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 	}
 	script, warnings, err := guest.Bundle(entry, o.Output, o.Minify)
 	if err == nil {
-		script, warnings, err = fitLimit(script, warnings)
+		script, warnings, err = fitLimit(script, warnings, o.Minify)
 	}
 	if err != nil {
 		return Bundle{}, err
@@ -62,13 +62,18 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 }
 
 // fitLimit keeps a bundle within the size limit of a script.
-func fitLimit(script []byte, warnings []string) ([]byte, []string, error) {
+func fitLimit(script []byte, warnings []string, minified bool) ([]byte, []string, error) {
 	if sourceMap := bytes.LastIndex(script, []byte("//# sourceMappingURL=")); len(script) > files.MaxScript && sourceMap >= 0 {
 		script = script[:sourceMap]
 		warnings = append(warnings, "the source map was omitted to fit the size limit, so errors will point into the bundle")
 	}
 	if len(script) > files.MaxScript {
-		return nil, nil, fmt.Errorf("the bundle has %d bytes, and the limit for a script is %s; use --minify or import less", len(script), units.SizeText(files.MaxScript))
+		advice := "import less, and fetch large data from an origin or read it from another namespace with ctx.get"
+		if !minified {
+			advice = "pass --minify to deploy or loader build, or " + advice
+		}
+		return nil, nil, fmt.Errorf("the bundle has %d bytes, and the limit for a script is %s; %s",
+			len(script), units.SizeText(files.MaxScript), advice)
 	}
 	return script, warnings, nil
 }

@@ -27,3 +27,12 @@ func TestBuildRespectsScriptLimit(t *testing.T) {
 		t.Errorf("the failed build changed the previous bundle (%v)", err)
 	}
 }
+
+func TestSizeErrorAdvisesOnlyWhatIsLeftToTry(t *testing.T) {
+	for _, minified := range []bool{false, true} {
+		_, _, err := fitLimit(make([]byte, files.MaxScript+1), nil, minified)
+		if err == nil || strings.Contains(err.Error(), "--minify") == minified || !strings.Contains(err.Error(), "large data") {
+			t.Errorf("minified = %v: got %v", minified, err)
+		}
+	}
+}

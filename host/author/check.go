@@ -1,7 +1,6 @@
 package author
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/wasm/gate"
-	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -43,24 +41,18 @@ type Report struct {
 // Check opens a loader as a service would.
 func (l *Loader) Check(ctx context.Context) (Report, error) {
 	source := l.namespace.Loader
-	r := Report{Name: source.Name, Engine: string(source.Engine)}
+	r := Report{Name: source.Name, Engine: string(source.Engine), Warnings: l.CodeWarnings()}
 	if source.Engine == config.Wasm {
 		r.describe(source.Source)
 	}
 	if l.file != nil && l.file.name != "-" {
-		r.Name, r.Warnings = l.file.name, slices.Concat(r.Warnings, l.file.warnings, outdatedSDKs(l.file.name))
-	} else if source.File != "" {
-		r.Warnings = append(r.Warnings, outdatedSDKs(source.File)...)
+		r.Name = l.file.name
 	}
 	if source.Engine == config.JS {
 		if err := guest.CheckNesting(source.Name, source.Source); err != nil {
 			r.Reason = err.Error()
 			return r, ctx.Err()
 		}
-	}
-	if source.Engine == config.JS && !hasImports(source.Name, source.Source) { // an import would be reported as an undefined require
-		undefined, _ := guest.UndefinedGlobals(source.Name, source.Source) // open reports a syntax error
-		r.Warnings = slices.Concat(r.Warnings, undefined)
 	}
 	log := &lines{}
 	ctx, topLevel := toplevel.Request(ctx, l.namespace.Name)
@@ -95,13 +87,6 @@ func (r *Report) describe(module []byte) {
 	m, err := gate.Rewrite(module, gate.Options{})
 	if err != nil {
 		return
-	}
-	// Go keeps the names of its functions even in a stripped module.
-	if bytes.Contains(module, []byte("net/http.(*Client).do")) && !bytes.Contains(module, []byte("/sdk/wasm/nethttp.")) {
-		r.Warnings = append(r.Warnings, "the module uses net/http, but "+hostcall.GoHTTPAdvice)
-	}
-	if bytes.Contains(module, []byte("\x00time.LoadLocation\x00")) && !bytes.Contains(module, []byte("time/tzdata.")) {
-		r.Warnings = append(r.Warnings, "the module uses time.LoadLocation, but "+hostcall.GoTimeZoneAdvice)
 	}
 	r.Memory = int64(m.Memory) * pageSize
 	for _, f := range m.Exports {

@@ -15,7 +15,7 @@ import (
 	"github.com/cocache/cocache/loaders/js/guest"
 )
 
-var scriptExtensions = []string{".js", ".mjs", ".cjs", ".ts", ".mts", ".cts"}
+var scriptExtensions = []string{".js", ".mjs", ".cjs", ".ts", ".mts", ".cts", ".jsx", ".tsx"}
 
 // code is the loader that a file argument names. Every loader command reads it with readCode.
 type code struct {
@@ -67,7 +67,8 @@ func (c *code) setScript(a Artifact, bundleErr error) {
 		c.bundle, c.section = a.Code, tree{"inline": "// " + files.Sum(a.Code)}
 		return
 	}
-	if source, err := os.ReadFile(c.name); err != nil || len(c.sources) > 1 || hasImports(c.name, textfile.Decode(source)) {
+	if source, err := os.ReadFile(c.name); err != nil || len(c.sources) > 1 || guest.IsJSX(c.name) ||
+		hasImports(c.name, textfile.Decode(source)) {
 		c.refusal = bundleErr
 	}
 }

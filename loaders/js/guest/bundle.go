@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -46,7 +47,7 @@ func Bundle(entry, output string, minify bool) (script []byte, warnings []string
 //
 // It reads any file that the script imports, so a service must not call it on a tenant's code.
 func BundleSources(entry string, minify bool) (script []byte, sources, warnings []string, err error) {
-	if _, err := languageOf(entry); err != nil {
+	if _, err := languageOf(entry); err != nil && !IsJSX(entry) {
 		return nil, nil, nil, err
 	}
 	file, err := realPath(entry)
@@ -66,6 +67,9 @@ func BundleSources(entry string, minify bool) (script []byte, sources, warnings 
 	script, warnings, err = build(entry, file, minify, record)
 	for name := range read.Range {
 		sources = append(sources, name.(string))
+	}
+	if err == nil && slices.ContainsFunc(sources, IsJSX) {
+		err = checkJSXRuntime(script, filepath.Dir(entry))
 	}
 	return script, sources, warnings, err
 }
@@ -114,7 +118,12 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		LegalComments:    api.LegalCommentsInline, // at the end of the file, they would be listed by path
 		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify,
 		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: nodeResolver{root}.setup}, {Name: "aws-xml", Setup: usePortableXMLParser}},
+		Loader:  textFiles,
 	}
+	options.Plugins = append(options.Plugins,
+		api.Plugin{Name: "binary-files", Setup: loadBinaryFiles},
+		api.Plugin{Name: "style-sheets", Setup: loadStyleSheets},
+		api.Plugin{Name: "cloudflare", Setup: refuseCloudflareModules})
 	result := api.Build(options)
 	var meta metafile
 	var entryPoint string
@@ -154,10 +163,7 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 func diagnostics(messages []api.Message, dir string) []string {
 	var lines []string
 	for _, m := range messages {
-		text := m.Text
-		if strings.HasPrefix(text, "Could not resolve") {
-			text += "; check the path, or install the package with npm"
-		}
+		text := m.Text + remedy(m.Text)
 		if at := m.Location; at != nil {
 			text = fmt.Sprintf("%s:%d:%d: %s", filepath.Join(dir, at.File), at.Line, at.Column+1, text)
 		}

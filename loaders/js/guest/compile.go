@@ -119,8 +119,10 @@ func languageOf(name string) (api.Loader, error) {
 		return api.LoaderTS, nil
 	case ".js", ".mjs", ".cjs", "":
 		return api.LoaderJS, nil
+	case ".jsx", ".tsx":
+		return api.LoaderNone, fmt.Errorf(`compile %s: JSX needs its runtime; bundle the script with "cocache-run loader build"`, name)
 	default:
-		return api.LoaderNone, fmt.Errorf("compile %s: the file extension must be .ts, .mts, .js or .mjs, not %s", name, ext)
+		return api.LoaderNone, fmt.Errorf("compile %s: the file extension must be .ts, .mts, .tsx, .js, .mjs or .jsx, not %s", name, ext)
 	}
 }
 
@@ -133,6 +135,9 @@ func refuseImports(name string, source []byte, language api.Loader) (module bool
 		b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 			switch a.Kind {
 			case api.ResolveJSImportStatement, api.ResolveJSDynamicImport:
+				if strings.HasPrefix(a.Path, "cloudflare:") {
+					return api.OnResolveResult{}, cloudflareError(a.Path)
+				}
 				return api.OnResolveResult{}, importError(a.Path)
 			}
 			return api.OnResolveResult{Path: a.Path, External: true}, nil

@@ -99,6 +99,10 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 			return e, nil
 		}
 		e.load, _ = goja.AssertFunction(def)
+		if e.load != nil && isHandlerClass(def) {
+			return e, loader.Failf("the default export is a class with a fetch method, and classes such as WorkerEntrypoint " +
+				"are unsupported; write: export default { fetch(request, env, ctx) { … } }")
+		}
 	}
 	if own, ok := exports.Get(plainMember).(*goja.Object); ok {
 		locals = own
@@ -119,6 +123,12 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 			"or export default { fetch(request, env) { … } }")
 	}
 	return e, nil
+}
+
+// isHandlerClass reports whether the instances of a constructor have a fetch method.
+func isHandlerClass(constructor *goja.Object) bool {
+	prototype, _ := constructor.Get("prototype").(*goja.Object)
+	return method(prototype, "fetch") != nil
 }
 
 func method(o *goja.Object, name string) goja.Callable {

@@ -1,0 +1,114 @@
+package guest
+
+// This file has the bundler's rules for what is not plain JavaScript or TypeScript: JSX, data files, and the
+// modules of Cloudflare Workers.
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/evanw/esbuild/pkg/api"
+)
+
+// textFiles are imported as strings, as by Wrangler's default rules.
+var textFiles = map[string]api.Loader{".txt": api.LoaderText, ".html": api.LoaderText, ".sql": api.LoaderText}
+
+// loadBinaryFiles imports a .bin file as an ArrayBuffer, as Wrangler does, unless the import names a type.
+func loadBinaryFiles(b api.PluginBuild) {
+	b.OnLoad(api.OnLoadOptions{Filter: `\.bin$`, Namespace: "file"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+		if len(a.With) > 0 {
+			return api.OnLoadResult{}, nil
+		}
+		data, err := os.ReadFile(a.Path)
+		code := `export default Uint8Array.fromBase64("` + base64.StdEncoding.EncodeToString(data) + `").buffer`
+		return api.OnLoadResult{Contents: &code}, err
+	})
+}
+
+// loadStyleSheets makes a style sheet a module without exports. Packages import one for its effect in a browser,
+// but a script that expects its text would otherwise get an empty object.
+func loadStyleSheets(b api.PluginBuild) {
+	b.OnLoad(api.OnLoadOptions{Filter: `\.css$`, Namespace: "file"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+		if len(a.With) > 0 || strings.HasSuffix(a.Path, ".module.css") { // that exports its class names
+			return api.OnLoadResult{}, nil
+		}
+		return api.OnLoadResult{Contents: new("export {}")}, nil
+	})
+}
+
+// refuseCloudflareModules rejects a static import of a module such as cloudflare:sockets. Packages often call
+// require or import() only on Workers, so those throw when they run instead.
+func refuseCloudflareModules(b api.PluginBuild) {
+	const namespace = "unsupported"
+	b.OnResolve(api.OnResolveOptions{Filter: `^cloudflare:`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
+		err := cloudflareError(a.Path)
+		if a.Kind == api.ResolveJSImportStatement {
+			return api.OnResolveResult{}, err
+		}
+		warning := api.Message{Text: "this throws if it is executed: " + err.Error()}
+		return api.OnResolveResult{Path: a.Path, Namespace: namespace, Warnings: []api.Message{warning}}, nil
+	})
+	b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: namespace}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+		message, err := json.Marshal(cloudflareError(a.Path).Error())
+		return api.OnLoadResult{Contents: new("throw new Error(" + string(message) + ")")}, err
+	})
+}
+
+func cloudflareError(module string) error {
+	alternative := "call the service over HTTP with fetch"
+	switch module {
+	case "cloudflare:workers":
+		alternative = "write: export default { fetch(request, env, ctx) { … } }, and read settings from that env"
+	case "cloudflare:sockets":
+		alternative = "use fetch for HTTP, or ctx.query for a database"
+	}
+	return fmt.Errorf("import %.100q: the modules of Cloudflare Workers are unsupported; %s", module, alternative)
+}
+
+// IsJSX reports whether a file may contain JSX, which only the bundler translates.
+func IsJSX(name string) bool {
+	ext := strings.ToLower(filepath.Ext(name))
+	return ext == ".jsx" || ext == ".tsx"
+}
+
+const jsxSettings = `set "jsx": "react-jsx" and "jsxImportSource", such as "hono/jsx", in tsconfig.json or jsconfig.json`
+
+var undefinedReact = regexp.MustCompile(`^(.*\.[jt]sx:\d+:\d+): global React is not defined`)
+
+// checkJSXRuntime rejects a bundle in which JSX calls React.createElement, the default, although its file does
+// not import React. dir is the directory of the entry point.
+func checkJSXRuntime(script []byte, dir string) error {
+	if !strings.Contains(string(script), "React.createElement(") {
+		return nil
+	}
+	warnings, _ := UndefinedGlobals("bundle.js", script) // Compile reports a syntax error
+	for _, warning := range warnings {
+		if match := undefinedReact.FindStringSubmatch(warning); match != nil {
+			return fmt.Errorf("%s: JSX has no runtime; import React, or %s", filepath.Join(dir, match[1]), jsxSettings)
+		}
+	}
+	return nil
+}
+
+// remedy returns what to append to a message of the bundler, which may be nothing.
+func remedy(message string) string {
+	unresolved := strings.HasPrefix(message, "Could not resolve")
+	switch {
+	case unresolved && (strings.HasSuffix(message, `/jsx-runtime"`) || strings.HasSuffix(message, `/jsx-dev-runtime"`)):
+		return "; JSX needs this runtime, so install its package with npm, or " + jsxSettings
+	case unresolved:
+		return "; check the path, or install the package with npm"
+	case strings.HasPrefix(message, `No loader is configured for ".wasm"`):
+		return "; WebAssembly is unsupported in scripts, so use a package in plain JavaScript, or write a Wasm loader"
+	case strings.HasPrefix(message, "No loader is configured") || strings.HasSuffix(message, `.css" for import "default"`):
+		return `; to import the file's content, add with { type: "text" } or with { type: "bytes" } to the import`
+	case strings.HasPrefix(message, "The JSX syntax extension is not"):
+		return "; give the file the extension .jsx or .tsx"
+	}
+	return ""
+}
