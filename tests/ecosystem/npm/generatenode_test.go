@@ -57,16 +57,18 @@ var platformImports = map[string]string{
 	"string_decoder/":  `require("./node-decoder.cjs")`,
 }
 
-// corrections are replacements in the libraries' sources, by file name.
+// corrections are replacements in the libraries' sources, by file name. The engine has neither
+// Atomics nor the prototypes of async generators.
 var corrections = map[string][][2]string{
 	"internal/events/events.mjs": {
-		{asyncIteratorPrototype, "{}"},
+		{"Object.getPrototypeOf(Object.getPrototypeOf(async function* () {}).prototype)", "{}"},
 		{"const AbortError = Error;", `class AbortError extends Error { name = "AbortError"; code = "ABORT_ERR" }`},
 	},
+	"dist/inspect.js": {
+		{"Reflect.getPrototypeOf(Reflect.getPrototypeOf(async function*(){}).prototype)", "{}"},
+		{`["Atomics",`, "["},
+	},
 }
-
-// asyncIteratorPrototype does not exist once esbuild has turned async generators into plain functions.
-const asyncIteratorPrototype = "Object.getPrototypeOf(Object.getPrototypeOf(async function* () {}).prototype)"
 
 // resumeAfterAwait is the fault in esbuild's async generators that package guest corrects in users' scripts.
 var resumeAfterAwait = regexp.MustCompile(`==="return"(\?k\d*:"next",(v\d*\[1\])\?)`)
