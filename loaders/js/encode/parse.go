@@ -3,6 +3,7 @@ package encode
 import (
 	"encoding/json"
 	"fmt"
+	"iter"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -32,9 +33,13 @@ func (vs *Values) parseJSON(p jsonParser, more ...goja.Value) (v goja.Value, err
 	}
 	thrown := vs.rt.Try(func() {
 		p.validate()
-		if v = p.value(); len(more) > 0 {
-			v = p.applyReviver(v, more[0])
+		if len(more) > 0 {
+			if reviver, ok := goja.AssertFunction(more[0]); ok {
+				v = p.revivedValue(reviver)
+				return
+			}
 		}
+		v = p.value()
 	})
 	switch {
 	case thrown != nil:
@@ -67,9 +72,10 @@ func escapeSurrogates(s goja.String) string {
 // so it checks no syntax. Strings without escapes share the text's memory.
 type jsonParser struct {
 	*Values
-	text  string // the unread input
-	items []any  // the elements of the open arrays
-	exact bool   // numbers keep their digits; see exactNumber
+	text  string  // the unread input
+	items []any   // the elements of the open arrays
+	exact bool    // numbers keep their digits; see exactNumber
+	open  *parsed // the innermost open container; nil without a reviver
 	steps int
 	err   error // ends all loops
 }
@@ -158,7 +164,7 @@ func (p *jsonParser) arrayValue() goja.Value {
 	p.take(1)
 	start := len(p.items)
 	for p.more(']') {
-		item := p.value()
+		item := p.member("")
 		p.items = append(p.items, item)
 	}
 	array := p.rt.NewArray(p.items[start:]...)
@@ -172,9 +178,10 @@ func (p *jsonParser) objectValue() goja.Value {
 	o := p.rt.CreateObject(nil)
 	for p.more('}') {
 		if name, escaped := p.quoted(); escaped {
-			p.setEscaped(o, unescapeJSON(name), p.value())
+			key := unescapeJSON(name)
+			p.setEscaped(o, key, p.member(key.String()))
 		} else {
-			p.check(o.Set(name, p.value()))
+			p.check(o.Set(name, p.member(name)))
 		}
 	}
 	p.check(o.SetPrototype(p.object))
@@ -224,17 +231,40 @@ func unescapeJSON(raw string) goja.Value {
 	}
 }
 
-func (p *jsonParser) applyReviver(v, reviver goja.Value) goja.Value {
-	f, ok := goja.AssertFunction(reviver)
-	if !ok {
-		return v
-	}
-	root := p.rt.NewObject()
-	p.check(root.Set("", v))
-	return p.revive(f, root, "", 0)
+// parsed is a value as the text had it, before a reviver could change it.
+type parsed struct {
+	name    string // empty in an array
+	value   goja.Value
+	source  string
+	members []*parsed
 }
 
-func (p *jsonParser) revive(reviver goja.Callable, holder *goja.Object, name string, level int) goja.Value {
+// member reads a value, and records it in its container if a reviver will need its source.
+func (p *jsonParser) member(name string) goja.Value {
+	container := p.open
+	if container == nil {
+		return p.value()
+	}
+	p.peek()
+	start := p.text
+	m := &parsed{name: name}
+	p.open = m
+	m.value = p.value()
+	m.source = start[:len(start)-len(p.text)]
+	p.open = container
+	container.members = append(container.members, m)
+	return m.value
+}
+
+func (p *jsonParser) revivedValue(reviver goja.Callable) goja.Value {
+	p.open = &parsed{}
+	root := p.rt.NewObject()
+	p.check(root.Set("", p.member("")))
+	return p.revive(reviver, root, "", p.open.members[0], 0)
+}
+
+// revive calls the reviver for a property, after its members. original may be nil.
+func (p *jsonParser) revive(reviver goja.Callable, holder *goja.Object, name string, original *parsed, level int) goja.Value {
 	if level > MaxJSONDepth { // a reviver can insert a cycle
 		p.check(errTooDeep)
 	}
@@ -242,10 +272,14 @@ func (p *jsonParser) revive(reviver goja.Callable, holder *goja.Object, name str
 	if v == nil {
 		v = goja.Undefined()
 	}
+	if original == nil || !original.value.SameAs(v) {
+		original = &parsed{}
+	}
+	context := p.rt.NewObject()
 	if o, ok := v.(*goja.Object); ok && p.err == nil {
-		for _, key := range o.Keys() {
+		for key, member := range membersOf(o, original.members) {
 			// The language ignores failures to update a frozen object here.
-			if revived := p.revive(reviver, o, key, level+1); p.err != nil {
+			if revived := p.revive(reviver, o, key, member, level+1); p.err != nil {
 				break
 			} else if goja.IsUndefined(revived) {
 				_ = o.Delete(key)
@@ -253,9 +287,42 @@ func (p *jsonParser) revive(reviver goja.Callable, holder *goja.Object, name str
 				_ = o.DefineDataProperty(key, revived, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE)
 			}
 		}
+	} else if original.source != "" {
+		p.check(context.DefineDataProperty("source", p.rt.ToValue(original.source), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE))
 	}
+	if p.stop != nil && p.steps%checkEvery == 0 { // a native reviver is never interrupted
+		p.check(p.stop())
+	}
+	p.steps++
 	if p.err == nil {
-		v, p.err = reviver(holder, p.rt.ToValue(name), v)
+		v, p.err = reviver(holder, p.rt.ToValue(name), v, context)
 	}
 	return v
+}
+
+// membersOf yields the keys that a reviver visits, each with its original or nil.
+func membersOf(o *goja.Object, originals []*parsed) iter.Seq2[string, *parsed] {
+	return func(yield func(string, *parsed) bool) {
+		if IsArray(o) {
+			for i := range o.Get("length").ToInteger() {
+				var original *parsed
+				if i < int64(len(originals)) {
+					original = originals[i]
+				}
+				if !yield(strconv.FormatInt(i, 10), original) {
+					return
+				}
+			}
+			return
+		}
+		byName := make(map[string]*parsed, len(originals))
+		for _, m := range originals {
+			byName[m.name] = m // the last duplicate counts
+		}
+		for _, key := range o.Keys() {
+			if !yield(key, byName[key]) {
+				return
+			}
+		}
+	}
 }

@@ -55,6 +55,19 @@ func TestParseJSONStopsWhenCanceled(t *testing.T) {
 	}
 }
 
+func TestReviverStopsWhenCanceled(t *testing.T) {
+	rt := goja.New()
+	var canceled error
+	vs := encode.New(rt, 0, func() error { return canceled })
+	reviver := rt.ToValue(func(c goja.FunctionCall) goja.Value {
+		canceled = context.Canceled
+		return c.Argument(1)
+	})
+	if _, err := vs.ParseJSON(rt.ToValue(records(1000)), reviver); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want the cancellation", err)
+	}
+}
+
 func BenchmarkParseJSON(b *testing.B) {
 	rt := goja.New()
 	vs, parse, text := encode.New(rt, 0, nil), builtinJSON(rt, "parse"), rt.ToValue(records(10000))

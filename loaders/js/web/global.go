@@ -69,6 +69,9 @@ func (g *global) make(name string) goja.Value {
 	if part, ok := g.platform.byGlobal[name]; ok {
 		return g.require(part).Get(name)
 	}
+	if name == "Date" {
+		return g.newDateClass()
+	}
 	v := g.builtin.Get(name)
 	if name == "JSON" {
 		return g.json(v.ToObject(g.rt))
@@ -79,14 +82,17 @@ func (g *global) make(name string) goja.Value {
 	return v
 }
 
-// json is a copy of the engine's JSON with our parse. The engine's own stays
-// whole for package encode.
+// json is a copy of the engine's JSON with our parse and stringify. The engine's
+// own stays whole for package encode.
 func (g *global) json(builtin *goja.Object) goja.Value {
 	o := g.rt.NewObject()
-	for _, name := range builtin.GetOwnPropertyNames() {
+	for _, name := range [...]string{"parse", "stringify", "rawJSON", "isRawJSON"} {
 		v := builtin.Get(name)
-		if name == "parse" {
+		switch name {
+		case "parse":
 			v = g.rt.ToValue(g.parseJSON)
+		case "stringify":
+			v = g.rt.ToValue(g.stringifyJSON(g.nativeOf(v)))
 		}
 		if err := o.DefineDataProperty(name, v, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE); err != nil {
 			panic(err)

@@ -29,6 +29,8 @@ func utcGlobals() []string {
 
 func dateNatives(r *Realm) members { return members{"Date": r.builtin.Get("Date")} }
 
+func utcNatives(r *Realm) members { return members{"Date": r.newDateClass()} }
+
 func intlNatives(r *Realm) members {
 	parse := func(name string) language.Tag {
 		tag, err := intl.ParseLocale(name)
@@ -39,9 +41,11 @@ func intlNatives(r *Realm) members {
 		"dateTimeFormat": r.newDateTimeFormat,
 		"numberFormat":   r.newNumberFormat,
 		"collator":       r.newCollator,
+		"pluralRules":    r.newPluralRules,
 		"canonical":      func(locale string) string { return parse(locale).String() },
 		"canFormat":      func(locale string) bool { return intl.CanFormat(parse(locale)) },
 		"canCollate":     func(locale string) bool { return intl.CanCollate(parse(locale)) },
+		"canPluralize":   func(locale string) bool { return intl.CanPluralize(parse(locale)) },
 		"upper":          func(text, locale string) string { return cases.Upper(parse(locale)).String(text) },
 		"lower":          func(text, locale string) string { return cases.Lower(parse(locale)).String(text) },
 	}
@@ -96,6 +100,22 @@ func (r *Realm) newCollator(locales string, options goja.Value) *goja.Object {
 	})
 }
 
+func (r *Realm) newPluralRules(locales string, options goja.Value) *goja.Object {
+	p, err := intl.NewPluralRules(strings.Fields(locales), r.intlOptions(options))
+	r.throwIntl(err)
+	return r.newObject(members{
+		"resolvedOptions": func(goja.FunctionCall) goja.Value { return r.orderedObject(p.Resolved) },
+		"select": func(c goja.FunctionCall) goja.Value {
+			category, err := p.Select(c.Argument(0).ToNumber().ToFloat())
+			r.throwIntl(err)
+			return r.rt.ToValue(category)
+		},
+		"selectRange": func(goja.FunctionCall) goja.Value {
+			panic(r.newError("RangeError", "Intl.PluralRules.prototype.selectRange is not supported"))
+		},
+	})
+}
+
 func (r *Realm) newFormatter(resolved []intl.Property, format func(goja.Value) []intl.Part) *goja.Object {
 	return r.newObject(members{
 		"resolvedOptions": func(goja.FunctionCall) goja.Value { return r.orderedObject(resolved) },
@@ -119,6 +139,9 @@ func (r *Realm) newFormatter(resolved []intl.Property, format func(goja.Value) [
 func (r *Realm) orderedObject(properties []intl.Property) *goja.Object {
 	o := r.rt.NewObject()
 	for _, p := range properties {
+		if list, ok := p.Value.([]any); ok {
+			p.Value = r.rt.NewArray(list...)
+		}
 		if err := o.DefineDataProperty(p.Name, r.rt.ToValue(p.Value), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE); err != nil {
 			r.throw(err)
 		}

@@ -81,7 +81,7 @@ func standardParts() []part {
 		// Internationalization.
 		{name: "intl", globals: []string{"Intl"}, natives: intlNatives},
 		{name: "locale", natives: dateNatives, triggers: []string{"toLocale", "localeCompare"}},
-		{name: "utc", globals: utcGlobals(), natives: dateNatives},
+		{name: "utc", globals: utcGlobals(), natives: utcNatives},
 
 		// Language features that the engine lacks.
 		{name: "define"},

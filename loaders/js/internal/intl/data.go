@@ -1,6 +1,6 @@
 // Package intl implements a subset of ECMA-402: date and number formatting for a
-// fixed list of locales, and collation. A locale or a standard option outside the
-// subset is an error that names it.
+// fixed list of locales, collation and plural rules. A locale or a standard option outside
+// the subset is an error that names it.
 //
 // Patterns and names are Unicode CLDR data (https://www.unicode.org/license.txt),
 // recorded from ICU by generate.mjs. Each locale is decoded on first use.

@@ -1,4 +1,4 @@
-// Intl.DateTimeFormat, Intl.NumberFormat and Intl.Collator. The other constructors
+// Intl.DateTimeFormat, Intl.NumberFormat, Intl.Collator and Intl.PluralRules. The other constructors
 // are left undefined, because libraries test for them and have fallbacks.
 
 /**
@@ -12,9 +12,11 @@
  *   dateTimeFormat(locales: string, options: unknown, defaults: string): Formatter,
  *   numberFormat(locales: string, options: unknown): Formatter,
  *   collator(locales: string, options: unknown): Collator,
+ *   pluralRules(locales: string, options: unknown): object,
  *   canonical(locale: string): string,
  *   canFormat(locale: string): boolean,
  *   canCollate(locale: string): boolean,
+ *   canPluralize(locale: string): boolean,
  *   upper(text: string, locale: string): string,
  *   lower(text: string, locale: string): string,
  * }}
@@ -48,6 +50,9 @@ const numberFormat = (locales, options) => native.numberFormat(getCanonicalLocal
 /** @param {unknown} locales @param {unknown} options */
 const collator = (locales, options) => native.collator(getCanonicalLocales(locales).join(" "), options);
 
+/** @param {unknown} locales @param {unknown} options */
+const pluralRules = (locales, options) => native.pluralRules(getCanonicalLocales(locales).join(" "), options);
+
 /** @param {"upper" | "lower"} to @param {string} text @param {unknown} locales */
 const changeCase = (to, text, locales) => native[to](text, getCanonicalLocales(locales)[0] ?? "en");
 
@@ -56,7 +61,7 @@ const changeCase = (to, text, locales) => native[to](text, getCanonicalLocales(l
  * @param {string} name
  * @param {(locales: unknown, options: unknown) => object} create
  * @param {(locale: string) => boolean} supports
- * @param {string} bound the method that can be passed as a callback
+ * @param {string | null} bound the method that can be passed as a callback
  * @param {string[]} methods
  */
 function service(name, create, supports, bound, methods) {
@@ -69,7 +74,7 @@ function service(name, create, supports, bound, methods) {
   Object.defineProperty(Service, "name", { value: name });
   Service.supportedLocalesOf = (/** @type {unknown} */ locales) => getCanonicalLocales(locales).filter((locale) => supports(locale));
   Object.defineProperty(Service.prototype, Symbol.toStringTag, { value: `Intl.${name}`, configurable: true });
-  Object.defineProperty(Service.prototype, bound, { get() { return this[state][bound]; }, configurable: true });
+  if (bound) Object.defineProperty(Service.prototype, bound, { get() { return this[state][bound]; }, configurable: true });
   for (const method of methods) {
     Object.defineProperty(Service.prototype, method, {
       value(/** @type {unknown} */ argument) { return this[state][method](argument); },
@@ -84,6 +89,7 @@ const namespace = {
   DateTimeFormat: service("DateTimeFormat", dateTimeFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
   NumberFormat: service("NumberFormat", numberFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
   Collator: service("Collator", collator, native.canCollate, "compare", ["resolvedOptions"]),
+  PluralRules: service("PluralRules", pluralRules, native.canPluralize, null, ["select", "selectRange", "resolvedOptions"]),
   getCanonicalLocales,
   [Symbol.toStringTag]: "Intl",
 };

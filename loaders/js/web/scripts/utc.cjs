@@ -5,7 +5,7 @@ const native = require("native");
 
 require("./locale.cjs");
 
-const { prototype, UTC, now, parse: parseLocal } = native.Date;
+const { prototype, UTC, now, parse } = native.Date;
 const { getTime, toUTCString } = prototype;
 
 /** @param {object} target @param {Record<string, unknown>} members */
@@ -15,29 +15,10 @@ function define(target, members) {
   }
 }
 
-/** @param {unknown} value */
-function parse(value) {
-  const text = `${value}`;
-  if (/^[+-]?[\d-]+T\d/.test(text)) return parseLocal(/T[\d:.,]+$/.test(text) ? `${text}Z` : text);
-  if (/^(\d{4}|[+-]\d{6})(-(0[1-9]|[1-9]\d)){0,2}$/.test(text)) return parseLocal(text); // always UTC
-  return parseLocal(`UTC ${text}`); // a zone in the text overrides this one
-}
-
-/** @param {unknown} value @returns {unknown} */
-function toPrimitive(value) {
-  const object = Object(value);
-  if (object !== value) return value;
-  if (object instanceof native.Date) return getTime.call(object);
-  if (object[Symbol.toPrimitive]) return object[Symbol.toPrimitive]("default");
-  return prototype[Symbol.toPrimitive].call(object, "number"); // valueOf, then toString
-}
-
 /** @param {unknown[]} args */
 function timeValue(args) {
   if (args.length === 0) return now();
-  if (args.length > 1) return Reflect.apply(UTC, undefined, args);
-  const value = toPrimitive(args[0]);
-  return typeof value === "string" ? parse(value) : Number(value);
+  return args.length > 1 ? Reflect.apply(UTC, undefined, args) : args[0];
 }
 
 /** @this {unknown} @param {unknown[]} args @returns {Date | string} */
