@@ -29,6 +29,7 @@ func TestPluralRulesNameWhatTheyReject(t *testing.T) {
 		{`new Intl.PluralRules("fr", {notation: "compact"})`, "RangeError", "notation"},
 		{`new Intl.PluralRules("en", {roundingMode: "floor"})`, "RangeError", "roundingMode"},
 		{`new Intl.PluralRules().select(2 ** 53)`, "RangeError", "MAX_SAFE_INTEGER"},
+		{`new Intl.PluralRules("en", {minimumFractionDigits: 16}).select(1)`, "RangeError", "15 fraction digits"},
 		{`new Intl.PluralRules().select(1n)`, "TypeError", "BigInt"},
 		{`new Intl.PluralRules().selectRange(1, 2)`, "RangeError", "selectRange"},
 	} {

@@ -2,6 +2,7 @@ package intl
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -11,8 +12,11 @@ import (
 	"golang.org/x/text/language"
 )
 
-// maxCount is Number.MAX_SAFE_INTEGER. Above it, ICU's rules disagree on a number's last digits.
-const maxCount = 1<<53 - 1
+// Beyond these limits, ICU sees other last digits than the number's, and so may choose another category.
+const (
+	maxCount          = 1<<53 - 1
+	maxFractionDigits = 15
+)
 
 var (
 	categoryOrder = []plural.Form{plural.Zero, plural.One, plural.Two, plural.Few, plural.Many, plural.Other}
@@ -84,6 +88,9 @@ func (p *PluralRules) Select(n float64) (string, error) {
 		return "", err
 	}
 	integer, fraction := p.digits.round(x)
+	if len(fraction) > maxFractionDigits {
+		return "", fmt.Errorf("Intl.PluralRules supports at most %d fraction digits", maxFractionDigits)
+	}
 	o := operands{i: shorten(integer), v: len(fraction), f: shorten(fraction), t: shorten(strings.TrimRight(fraction, "0"))}
 	return categoryNames[p.rule(o)], nil
 }

@@ -38,12 +38,16 @@ function select(locale, options, numbers) {
   const rules = new Intl.PluralRules(locale, options);
   return numbers.map((n) => rules.select(n)).join();
 }
+function withNumbers(locale, options) {
+  const { format } = new Intl.NumberFormat("en", options);
+  return [locale, options, repeat(30, number).filter((n) => !/\.\d{16}/.test(format(n)))]; // more digits are refused
+}
 const everyRule = (make) => locales.flatMap((locale) => types.map((type) => make(locale, type)));
 
 const groups = {
   "every language": [select, everyRule((locale, type) => [locale, { type }, fixed])],
   "digit options": [select, repeat(Math.ceil(count / 500)).flatMap(() =>
-    everyRule((locale, type) => [locale, { type, ...digitOptions() }, repeat(30, number)]))],
+    everyRule((locale, type) => withNumbers(locale, { type, ...digitOptions() })))],
   "conversion": [select, everyRule((locale, type) => [locale, { type }, ["1", "x", "Infinity", null, true, [2]]])],
   "resolvedOptions": [
     (locale, options) => JSON.stringify(new Intl.PluralRules(locale, options).resolvedOptions()),
