@@ -18,14 +18,14 @@ import (
 func TestEmbeddedNodeLibraries(t *testing.T) {
 	const unenv = "unenv/dist/runtime/node/"
 	for script, l := range map[string]nodeLibrary{
-		"node-buffer.gen.js":      {"unenv", unenv + "internal/buffer/buffer.mjs", "", "./stacktrace.cjs"},
-		"node-events.gen.js":      {"unenv", unenv + "events.mjs", ".default", "./dispose.cjs"},
-		"node-punycode.gen.js":    {"unenv", unenv + "punycode.mjs", ".default", ""},
-		"node-querystring.gen.js": {"unenv", unenv + "querystring.mjs", ".default", ""},
-		"node-url.gen.js":         {"unenv", unenv + "url.mjs", "", ""},
-		"node-path.gen.js":        {"path-browserify", "path-browserify/index.js", "", ""},
-		"node-inspect.gen.js":     {"node-inspect-extracted", "node-inspect-extracted/dist/inspect.js", "", "./stacktrace.cjs"},
-		"node-stream.gen.js":      {"readable-stream", "readable-stream/lib/stream.js", "", "./stacktrace.cjs"},
+		"node-buffer.gen.js":      {"unenv", unenv + "internal/buffer/buffer.mjs", ""},
+		"node-events.gen.js":      {"unenv", unenv + "events.mjs", ".default"},
+		"node-punycode.gen.js":    {"unenv", unenv + "punycode.mjs", ".default"},
+		"node-querystring.gen.js": {"unenv", unenv + "querystring.mjs", ".default"},
+		"node-url.gen.js":         {"unenv", unenv + "url.mjs", ""},
+		"node-path.gen.js":        {"path-browserify", "path-browserify/index.js", ""},
+		"node-inspect.gen.js":     {"node-inspect-extracted", "node-inspect-extracted/dist/inspect.js", ""},
+		"node-stream.gen.js":      {"readable-stream", "readable-stream/lib/stream.js", ""},
 	} {
 		checkGenerated(t, script, l.bundle(t))
 	}
@@ -42,7 +42,6 @@ func TestEmbeddedNodeLibraries(t *testing.T) {
 type nodeLibrary struct {
 	name, entry string
 	member      string // selects what the script exports
-	needs       string // a part of the platform that patches built-in objects, if any
 }
 
 // platformImports are the libraries' imports that the platform provides.
@@ -78,10 +77,9 @@ func (l nodeLibrary) bundle(t *testing.T) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source := fmt.Sprintf("module.exports = require(%q)%s", "./"+l.entry, l.member)
-	if l.needs != "" {
-		source = fmt.Sprintf("require(%q);%s", l.needs, source)
-	}
+	// The platform installs these patches of built-in objects only for a user's script that names them.
+	const patches = `require("./stacktrace.cjs"); require("./dispose.cjs");`
+	source := fmt.Sprintf("%s module.exports = require(%q)%s", patches, "./"+l.entry, l.member)
 	result := api.Build(api.BuildOptions{
 		Stdin:         &api.StdinOptions{Contents: source, ResolveDir: modules},
 		AbsWorkingDir: modules, Bundle: true, Format: api.FormatCommonJS, Platform: api.PlatformBrowser,

@@ -6,7 +6,12 @@ const Library = require("./node-events.gen.js");
 function EventEmitter(options) {
   if (!Object.hasOwn(this, "_events")) Object.assign(this, new Library(options));
 }
-EventEmitter.prototype = Object.assign(Library.prototype, { constructor: EventEmitter });
+
+// As in Node, on and off do not call an overridden method. The methods are enumerable, because packages copy them.
+const { prototype } = Library;
+Object.assign(prototype, { on: prototype.addListener, off: prototype.removeListener });
+for (const name of Object.getOwnPropertyNames(prototype)) Object.defineProperty(prototype, name, { enumerable: name !== "constructor" });
+EventEmitter.prototype = Object.assign(prototype, { constructor: EventEmitter });
 
 for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(Library))) {
   if (!Object.hasOwn(EventEmitter, name) && name !== "init") Object.defineProperty(EventEmitter, name, member);

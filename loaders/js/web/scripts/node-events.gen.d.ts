@@ -1,2 +1,2 @@
-declare const Library: { new (options?: object): object; prototype: object }
+declare const Library: { new (options?: object): object; prototype: Record<string, unknown> }
 export = Library

@@ -122,4 +122,4 @@ captureRejections:()=>captureRejections,default:()=>events_default,defaultMaxLis
 init:()=>init,listenerCount:()=>listenerCount,on:()=>on,once:()=>once,setMaxListeners:()=>setMaxListeners,usingDomains:()=>usingDomains});var usingDomains,captureRejectionSymbol,captureRejections,errorMonitor,
 defaultMaxListeners2,setMaxListeners,listenerCount,init,events_default;var init_events2=__esm({"unenv/dist/runtime/node/events.mjs"(){init_events();init_utils();init_events();usingDomains=false;captureRejectionSymbol=
 Symbol.for("nodejs.rejection");captureRejections=false;errorMonitor=Symbol.for("events.errorMonitor");defaultMaxListeners2=10;setMaxListeners=notImplemented("node:events.setMaxListeners");listenerCount=
-notImplemented("node:events.listenerCount");init=notImplemented("node:events.init");events_default=_EventEmitter}});require("./dispose.cjs");module.exports=(init_events2(),__toCommonJS(events_exports)).default;
+notImplemented("node:events.listenerCount");init=notImplemented("node:events.init");events_default=_EventEmitter}});require("./stacktrace.cjs");require("./dispose.cjs");module.exports=(init_events2(),__toCommonJS(events_exports)).default;

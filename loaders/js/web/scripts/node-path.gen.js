@@ -57,4 +57,4 @@ if(isAbsolute){ret.root="/";start=1}else{start=0}var startDot=-1;var startPart=0
 -1}}if(startDot===-1||end===-1||preDotState===0||preDotState===1&&startDot===end-1&&startDot===startPart+1){if(end!==-1){if(startPart===0&&isAbsolute)ret.base=ret.name=path.slice(1,end);else ret.base=
 ret.name=path.slice(startPart,end)}}else{if(startPart===0&&isAbsolute){ret.name=path.slice(1,startDot);ret.base=path.slice(1,end)}else{ret.name=path.slice(startPart,startDot);ret.base=path.slice(startPart,
 end)}ret.ext=path.slice(startDot,end)}if(startPart>0)ret.dir=path.slice(0,startPart-1);else if(isAbsolute)ret.dir="/";return ret},sep:"/",delimiter:":",win32:null,posix:null};posix.posix=posix;module2.
-exports=posix}});module.exports=require_path_browserify();
+exports=posix}});require("./stacktrace.cjs");require("./dispose.cjs");module.exports=require_path_browserify();

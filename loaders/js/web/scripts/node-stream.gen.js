@@ -652,4 +652,4 @@ Stream.Duplex=require_duplex();Stream.Transform=require_transform();Stream.PassT
 addAbortSignal;Stream.finished=eos;Stream.destroy=destroyer;Stream.compose=compose;Stream.setDefaultHighWaterMark=setDefaultHighWaterMark;Stream.getDefaultHighWaterMark=getDefaultHighWaterMark;ObjectDefineProperty(
 Stream,"promises",{__proto__:null,configurable:true,enumerable:true,get(){return promises}});ObjectDefineProperty(pipeline,customPromisify,{__proto__:null,enumerable:true,get(){return promises.pipeline}});
 ObjectDefineProperty(eos,customPromisify,{__proto__:null,enumerable:true,get(){return promises.finished}});Stream.Stream=Stream;Stream._isUint8Array=function isUint8Array(value){return value instanceof
-Uint8Array};Stream._uint8ArrayToBuffer=function _uint8ArrayToBuffer(chunk){return Buffer2.from(chunk.buffer,chunk.byteOffset,chunk.byteLength)}}});require("./stacktrace.cjs");module.exports=require_stream();
+Uint8Array};Stream._uint8ArrayToBuffer=function _uint8ArrayToBuffer(chunk){return Buffer2.from(chunk.buffer,chunk.byteOffset,chunk.byteLength)}}});require("./stacktrace.cjs");require("./dispose.cjs");module.exports=require_stream();

@@ -168,4 +168,4 @@ if(port!==":"){this.port=port.slice(1)}host=host.slice(0,host.length-port.length
 "","","","","","","","","%3C","","%3E","","","","","","","","","","","","","","","","","","","","","","","","","","","","","","%5C","","%5E","","%60","","","","","","","","","","","","","","","","","",
 "","","","","","","","","","%7B","%7C","%7D"];hostnameMaxLen=255;urlParseWarned=false;warnInvalidPort=true;URL2=globalThis.URL;URLSearchParams=globalThis.URLSearchParams;domainToASCII=toASCII;domainToUnicode=
 toUnicode;url_default={Url,parse:urlParse,resolve:urlResolve,resolveObject:urlResolveObject,format:urlFormat,URL:URL2,URLSearchParams,domainToASCII,domainToUnicode,pathToFileURL:pathToFileURL2,fileURLToPath,
-urlToHttpOptions}}});module.exports=(init_url2(),__toCommonJS(url_exports));
+urlToHttpOptions}}});require("./stacktrace.cjs");require("./dispose.cjs");module.exports=(init_url2(),__toCommonJS(url_exports));
