@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
@@ -30,10 +29,9 @@ var alternatives = map[string]string{
 }
 
 // missingMembers matches properties of built-in objects that only other engines have.
-var missingMembers = regexp.MustCompile(`^(RegExp\.(\$[1-9]|lastMatch|lastParen|leftContext|rightContext)|` +
-	`Intl\.(DisplayNames|DurationFormat|ListFormat|Locale|RelativeTimeFormat|Segmenter|supportedValuesOf))$`)
+var missingMembers = regexp.MustCompile(`^Intl\.(DisplayNames|DurationFormat|Locale|Segmenter|supportedValuesOf)$`)
 
-// missingMember returns the name of an expression such as `RegExp.$1`, which is then treated
+// missingMember returns the name of an expression such as `Intl.Locale`, which is then treated
 // like a global variable.
 func missingMember(node any) string {
 	if dot, ok := node.(*ast.DotExpression); ok {
@@ -159,7 +157,7 @@ func (s *globalScan) collectUses(node any) bool {
 
 // conditional scans the branches unless the condition is a feature test.
 func (s *globalScan) conditional(condition ast.Node, branches ...ast.Node) {
-	if strings.HasPrefix(missingMember(condition), "Intl.") {
+	if missingMember(condition) != "" {
 		return
 	}
 	before := s.tests
@@ -216,7 +214,8 @@ func (s *globalScan) position(n ast.Node) file.Position {
 }
 
 func (s *globalScan) warnings() []string {
-	for _, name := range web.Globals() {
+	// The global object inherits from Object.prototype, and frameworks name addEventListener for service workers.
+	for _, name := range append(web.Globals(), "toString", "hasOwnProperty", "valueOf", "addEventListener") {
 		s.declared[name] = true
 	}
 	var lines []string

@@ -7,41 +7,18 @@ import (
 )
 
 // newDateClass returns the engine's Date with the parser of package dateparse.
-//
-// It is a proxy because a wrapper in JavaScript takes much longer to install, and a
-// native function cannot tell whether it was called with new.
 func (r *Realm) newDateClass() *goja.Object {
 	builtin := r.builtin.Get("Date").ToObject(r.rt)
-	construct, _ := goja.AssertConstructor(builtin)
-	var class, hasInstance *goja.Object
-	class = r.rt.ToValue(r.rt.NewProxy(builtin, &goja.ProxyTrapConfig{
-		Construct: func(_ *goja.Object, args []goja.Value, newTarget *goja.Object) *goja.Object {
-			if len(args) == 1 {
-				args = []goja.Value{r.timeValue(args[0])}
-			}
-			date, err := construct(newTarget, args...)
-			r.must(err)
-			return date
-		},
-		// The engine's instanceof throws for a proxy.
-		GetSym: func(_ *goja.Object, symbol *goja.Symbol, receiver goja.Value) goja.Value {
-			if symbol != goja.SymHasInstance || receiver != class {
-				if v := builtin.GetSymbol(symbol); v != nil {
-					return v
-				}
-				return goja.Undefined()
-			}
-			if hasInstance == nil {
-				hasInstance = r.named(func(c goja.FunctionCall) goja.Value {
-					return r.rt.ToValue(r.rt.InstanceOf(c.Argument(0), builtin))
-				}, "[Symbol.hasInstance]", 1)
-			}
-			return hasInstance
-		},
-	})).ToObject(r.rt)
-	parse := func(c goja.FunctionCall) goja.Value { return r.parseDate(c.Argument(0)) }
-	r.put(builtin, "parse", r.named(parse, "parse", 1))
-	r.put(builtin.Get("prototype").ToObject(r.rt), "constructor", class)
+	class := r.wrapConstructor(builtin, func(c goja.ConstructorCall) ([]goja.Value, *goja.Object) {
+		if c.NewTarget != nil && len(c.Arguments) == 1 {
+			return []goja.Value{r.timeValue(c.Arguments[0])}, nil
+		}
+		return c.Arguments, nil
+	})
+	parse := r.named(func(c goja.FunctionCall) goja.Value { return r.parseDate(c.Argument(0)) }, "parse", 1)
+	for name, method := range map[string]goja.Value{"now": builtin.Get("now"), "UTC": builtin.Get("UTC"), "parse": parse} {
+		r.must(class.DefineDataProperty(name, method, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	}
 	return class
 }
 

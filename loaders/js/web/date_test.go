@@ -38,7 +38,7 @@ func TestDateIsAnOrdinaryClass(t *testing.T) {
 	for _, c := range [][2]string{
 		{`[typeof Date, typeof Date(), Date.name, Date.length, Date.parse.name, Date.parse.length]`, "function,string,Date,7,parse,1"},
 		{`[new Date() instanceof Date, {} instanceof Date, Object.keys(Date), Object.keys(Date.prototype)]`, "true,false,,"},
-		{`[Object.prototype.toString.call(Date), /native code/.test(Function.prototype.toString.call(Date))]`, "[object Function],true"},
+		{`[Object.prototype.toString.call(Date), Function.prototype[Symbol.hasInstance].call(Date, new Date())]`, "[object Function],true"},
 		{`(Sub = class extends Date {}, [new Sub() instanceof Date, new Sub() instanceof Sub, new Date() instanceof Sub])`, "true,true,false"},
 		{`(Object.freeze(Date), [new Date(5) instanceof Date, Date.parse("1970")])`, "true,0"},
 		{`(Date.now = () => 5, Date.now())`, "5"},

@@ -91,6 +91,9 @@ func (r *Realm) wrapConstructor(builtin *goja.Object, prepare func(goja.Construc
 		if result != nil {
 			return result
 		}
+		if newTarget == nil {
+			return r.call(builtin, args...)
+		}
 		result, err := construct(newTarget, args...)
 		r.must(err)
 		return result

@@ -89,3 +89,10 @@ func (r *Realm) newSubject(v goja.Value, unicode bool) subject {
 	s.offsets = append(s.offsets, length)
 	return s
 }
+
+// lastMatchUse matches a read of RegExp.$1 or one of its relatives, also by destructuring.
+var lastMatchUse = regexp.MustCompile(`RegExp(\.(\$[1-9_]|input|last|left|right)|\[["']\$)|\} = RegExp[^.(\w]`)
+
+func mayReadLastMatch(script string) bool {
+	return strings.Contains(script, "RegExp") && lastMatchUse.MatchString(script)
+}

@@ -63,6 +63,9 @@ var corrections = map[string][][2]string{
 		{"Object.getPrototypeOf(Object.getPrototypeOf(async function* () {}).prototype)", "{}"},
 		{"const AbortError = Error;", `class AbortError extends Error { name = "AbortError"; code = "ABORT_ERR" }`},
 	},
+	"node/url.mjs": {
+		{"class Url {", "class Url { protocol; slashes; auth; host; port; hostname; hash; search; query; pathname; path;"}, // Node's order
+	},
 	"dist/inspect.js": {
 		{"Reflect.getPrototypeOf(Reflect.getPrototypeOf(async function*(){}).prototype)", "{}"},
 		{`["Atomics",`, "["},

@@ -20,7 +20,7 @@ const channel = (name) => ({ name, hasSubscribers: false, publish() {} });
 
 /** @type {Record<string, (() => object) | undefined>} */
 const implementations = {
-  assert: () => require("./node-assert.cjs").assert,
+  assert: () => Object.assign(require("./node-assert.cjs").assert, { strict: load("assert/strict") }),
   "assert/strict": () => require("./node-assert.cjs").strict,
   async_hooks: () => ({ ...require("./node-async.cjs") }),
   buffer: () => ({ ...require("./node-buffer.cjs"), ...require("./blob.cjs"), ...pick(globalThis, "atob btoa") }),

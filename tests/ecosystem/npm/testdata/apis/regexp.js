@@ -4,6 +4,10 @@ import { errors, suite } from "../cases.js"
 const pair = "[\\ud800-\\udbff][\\udc00-\\udfff]"
 
 export const load = suite({
+  "the last match": () => {
+    const seen = () => [RegExp.$1, RegExp.$2, RegExp.$9, RegExp.lastMatch, RegExp.lastParen, RegExp.leftContext, RegExp.rightContext, RegExp.input]
+    return [() => /(b)(x)?/.test("abc"), () => /y/.test("a"), () => "a1b2".replace(/(\d)/g, "-"), () => "é😀c".match(/(😀)(c)/u)].map((run) => (run(), seen()))
+  },
   "literals": () => [
     /[\ud800-\udbff][\udc00-\udfff]/.test("😀"), /[\ud800-\udbff](?![\udc00-\udfff])/.test("😀"), /[^\ud800-\udbff][^\udc00-\udfff]/.test("😀"),
     /😀.😁/.test("😀 😁"), /😀.😁/.test("😀 😀"), /\ud83d{2}/.test("\ud83d\ud83d"), /\ud83d{2}/.test("\ufffd\ufffd"), "a🌀b😀".search(/😀|🌀/),
