@@ -199,7 +199,7 @@ func TestContext(t *testing.T) {
 		{`await ctx.get("x", "k").catch((e) => e.message)`, `"not allowed by the namespace's configuration"`},
 		{`await ctx.get("bad", "k").catch((e) => e.message)`, `"the bytes are not UTF-8"`}, {`await ctx.get("deep", "k").catch((e) => e.message)`, `"the msgpack value is nested deeper than 256"`},
 		{`await Promise.all(Array.from({length: 50}, async (_, i) => { await ctx.sleep(i % 3); return i })).then((a) => a.length)`, `50`},
-		{`[typeof Buffer, typeof require, typeof process, typeof window]`, `["undefined","undefined","undefined","undefined"]`},
+		{`[typeof require, typeof window, typeof process.versions.node]`, `["undefined","undefined","undefined"]`},
 		{`(console.log("x", {a: 1}, new Map(), new Error("e"), Symbol("s"), undefined), 1)`, `1`},
 	}
 	for _, tt := range tests {

@@ -1,4 +1,4 @@
-// The global web APIs available to a loader. Node's APIs are not available.
+// The global web APIs available to a loader. For Buffer, process and Node's modules, install @types/node.
 // Use this file in place of TypeScript's "dom" library, which declares much more.
 
 declare const self: typeof globalThis

@@ -33,7 +33,7 @@ func exporting(body string) string {
 }
 
 func scripts() []hostile {
-	return slices.Concat(busyScripts(), askingScripts(), webScripts(), urlScripts(), cryptoScripts(), originScripts(), handlerScripts())
+	return slices.Concat(busyScripts(), askingScripts(), webScripts(), urlScripts(), cryptoScripts(), nodeScripts(), originScripts(), handlerScripts())
 }
 
 // engineRecursion takes about as long as timeLimit to overflow the stack. One case therefore

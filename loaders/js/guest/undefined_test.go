@@ -35,8 +35,7 @@ func TestUndefinedGlobals(t *testing.T) {
 
 func TestMissingMembers(t *testing.T) {
 	for source, want := range map[string]string{
-		"let a = RegExp.$1":                                 "a.js:1:9: global RegExp.$1 is not defined",
-		"new Intl.PluralRules()":                            "a.js:1:5: global Intl.PluralRules is not defined",
+		"new Intl.Segmenter()":                              "a.js:1:5: global Intl.Segmenter is not defined",
 		"new Intl.Collator()":                               "",
 		"Intl.Locale && new Intl.Locale()":                  "",
 		"Intl.Locale = class {}; new Intl.Locale()":         "",

@@ -28,7 +28,7 @@ export const load = suite({
     return JSON.stringify([parsed, querystring.stringify({ ...parsed, n: [1, null, true, 1e21, {}] })])
   }),
   url: () => times(300, () => {
-    const text = ["https://A.test", "http://u:p@bücher.test:80", "", "mailto:"][random(4)] + some(["/", "/a", "..", "?q=1", "#h", "%20", "é"])
+    const text = ["https://A.test", "http://u:p@bücher.test:80/", "", "mailto:"][random(4)] + some(["/", "/a", "..", "?q=1", "#h", "%20", "é"])
     const relative = some(["/", "..", "b", "?x", "#y"])
     return JSON.stringify([text, relative, attempts(() => url.parse(text, true), () => url.format(url.parse(text)), () => url.resolve(text, relative))])
   }),

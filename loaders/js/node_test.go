@@ -1,0 +1,131 @@
+package js_test
+
+// Package tests/ecosystem/npm compares Node's modules with Node.js. These tests cover what has no counterpart there.
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/js"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+func TestPooledCallsSeeOnlyTheirOwnStore(t *testing.T) {
+	const calls = 100
+	const source = `const storage = new AsyncLocalStorage(), store = () => storage.getStore()
+		const { Readable } = __cocacheNodeModule("stream")
+		storage.enterWith("the top level")
+		let shared
+		async function observe(ctx, key) {
+			const own = ctx.get("barrier", key)
+			await (shared ??= own)
+			const seen = [store(), await { then: (resolve) => resolve(store()) }]
+			await own
+			seen.push(await new Promise((resolve) => setTimeout(() => resolve(store()), key % 3)))
+			const response = await fetch(ctx.settings.origin)
+			seen.push(store())
+			await response.body.pipeTo(new WritableStream({ write() { seen.push(store()) } }))
+			await Readable.from([1]).forEach(() => seen.push(store()))
+			return seen.join()
+		}
+		export function load(key, ctx) {
+			if (store() !== undefined) return "the call began with " + store()
+			if (key % 2) return storage.run(key, observe, ctx, key)
+			storage.enterWith(key)
+			return observe(ctx, key)
+		}`
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "x") }))
+	t.Cleanup(origin.Close)
+	inBoth(t, func(t *testing.T, s js.Spec) {
+		fetcher, err := capability.NewFetcher(capability.FetchConfig{
+			Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = fetcher.Close() })
+		s.State = js.Pooled
+		s.Capabilities = capability.Set{Fetch: fetcher, Settings: map[string]string{"origin": origin.URL}}
+		l, b := openWithBarrier(t, s, source)
+		var loads sync.WaitGroup
+		for i := range calls {
+			key := strconv.Itoa(i)
+			loads.Go(func() { expectLoad(t, l, key, strings.Repeat(key+",", 5)+key) })
+		}
+		b.awaitReads(t, calls)
+		close(b.opened)
+		loads.Wait()
+	})
+}
+
+// The engine does not report the jobs of thenables. Where their context is in doubt, they must get none.
+func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
+	const body = `const storage = new AsyncLocalStorage(), counts = { own: 0, none: 0, foreign: 0 }
+		let seed = 1
+		const random = (limit) => (seed = seed * 48271 % 2147483647) % limit
+		for (let round = 0; round < 200; round++) {
+			let open
+			const gate = new Promise((resolve) => open = resolve)
+			const work = (name, depth) => {
+				const seen = storage.getStore()
+				counts[seen === name ? "own" : seen === undefined ? "none" : "foreign"]++
+				const next = () => work(name, depth - 1)
+				return depth > 0 && [
+					() => ({ then: (resolve) => resolve(next()) }), () => ({ then: (resolve) => (open(), resolve(next())) }),
+					() => gate.then(next), () => Promise.resolve().then(next), async () => (await next(), next()),
+					() => storage.run(name, next), () => ({ then(resolve) { storage.enterWith(name); resolve(next()) } }),
+				][random(7)]()
+			}
+			const all = ["a", "b", "c"].map((name) => storage.run(name, async () => work(name, 6)))
+			setTimeout(open)
+			await Promise.all(all)
+		}
+		return [counts.foreign, counts.own > 10 * counts.none]`
+	if r, err := load(t, "json", body); err != nil || string(r.Value) != "[0,true]" {
+		t.Errorf("got %s, %v", r.Value, err)
+	}
+}
+
+func TestUnsupportedAPIsAreNamed(t *testing.T) {
+	const prelude = `const node = __cocacheNodeModule; return `
+	for code, want := range map[string]string{
+		`node("fs").readFileSync("a")`:                 "fs.readFileSync is not supported by cocache; a loader has no files",
+		`node("fs").promises.readFile("a")`:            "fs/promises.readFile is not supported",
+		`new (class extends node("net").Socket {})()`:  "net.Socket is not supported by cocache; a loader cannot open sockets, so use fetch",
+		`node("https").globalAgent`:                    "https.globalAgent is not supported",
+		`node("path").win32.join("a")`:                 "path/win32.join is not supported",
+		`node("util").isDeepStrictEqual(1, 1)`:         "util.isDeepStrictEqual is not supported",
+		`node("assert").deepEqual(1, 1)`:               "assert.deepEqual is not supported",
+		`node("crypto").createCipheriv("aes-128-gcm")`: "crypto.createCipheriv is not supported by cocache; use crypto.subtle",
+		`node("crypto").createHash("ripemd160")`:       `the hash "ripemd160" is not supported`,
+		`node("module").createRequire("/")("left")`:    "Cannot find module 'left'",
+		`process.exit(1)`:                              "exit",
+		`new WebSocket("wss://a.test")`:                "WebSocket is not supported by cocache; a loader cannot open sockets",
+		`new HTMLRewriter()`:                           "HTMLRewriter is not defined; cocache does not support it, so bundle an HTML parser",
+		`WebAssembly.compile([])`:                      "or write a Wasm loader",
+
+		`node("crypto").createSecretKey("-----BEGIN PUBLIC KEY-----")`: "the secret is a key in PEM format",
+	} {
+		if r, err := load(t, "json", prelude+code); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %s, %v; want an error with %q", code, r.Value, err, want)
+		}
+	}
+}
+
+func TestProcessEnvHasOnlyTheScriptsSettings(t *testing.T) {
+	t.Setenv("OF_THE_SERVICE", "1")
+	inBoth(t, func(t *testing.T, s js.Spec) {
+		s.Name, s.Source = "a.js", []byte(`export const load = () => process.env`)
+		s.Capabilities = capability.Set{Settings: map[string]string{"A": "1"}, Secrets: map[string]string{"B": "exposed"}}
+		if r, err := open(t, s).Load(t.Context(), loader.Request{Key: "k"}); err != nil || string(r.Value) != `{"A":"1","B":"exposed"}` {
+			t.Errorf("got %s, %v", r.Value, err)
+		}
+	})
+}
