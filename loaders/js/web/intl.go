@@ -3,6 +3,7 @@ package web
 import (
 	"errors"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,31 +32,47 @@ func dateNatives(r *Realm) members { return members{"Date": r.builtin.Get("Date"
 
 func utcNatives(r *Realm) members { return members{"Date": r.newDateClass()} }
 
-func intlNatives(r *Realm) members {
+// maxIntlWarnings bounds the warnings of one runtime.
+const maxIntlWarnings = 16
+
+// warner is a Host that can write a warning to the namespace's log.
+type warner interface{ Warn(message string) }
+
+// intlRealm is a Realm with the state that only users of Intl need.
+type intlRealm struct {
+	*Realm
+	warned []string
+}
+
+func intlNatives(realm *Realm) members {
+	r := &intlRealm{Realm: realm}
 	parse := func(name string) language.Tag {
 		tag, err := intl.ParseLocale(name)
 		r.throwIntl(err)
 		return tag
 	}
 	return members{
-		"dateTimeFormat": r.newDateTimeFormat,
-		"numberFormat":   r.newNumberFormat,
-		"collator":       r.newCollator,
-		"pluralRules":    r.newPluralRules,
-		"canonical":      func(locale string) string { return parse(locale).String() },
-		"canFormat":      func(locale string) bool { return intl.CanFormat(parse(locale)) },
-		"canCollate":     func(locale string) bool { return intl.CanCollate(parse(locale)) },
-		"canPluralize":   func(locale string) bool { return intl.CanPluralize(parse(locale)) },
-		"upper":          func(text, locale string) string { return cases.Upper(parse(locale)).String(text) },
-		"lower":          func(text, locale string) string { return cases.Lower(parse(locale)).String(text) },
+		"dateTimeFormat":     r.newDateTimeFormat,
+		"numberFormat":       r.newNumberFormat,
+		"collator":           r.newCollator,
+		"pluralRules":        r.newPluralRules,
+		"listFormat":         r.newListFormat,
+		"relativeTimeFormat": r.newRelativeTimeFormat,
+		"refuse":             r.refuse,
+		"canonical":          func(locale string) string { return parse(locale).String() },
+		"canFormat":          func(locale string) bool { return intl.CanFormat(parse(locale)) },
+		"canCollate":         func(locale string) bool { return intl.CanCollate(parse(locale)) },
+		"canPluralize":       func(locale string) bool { return intl.CanPluralize(parse(locale)) },
+		"upper":              func(text, locale string) string { return cases.Upper(parse(locale)).String(text) },
+		"lower":              func(text, locale string) string { return cases.Lower(parse(locale)).String(text) },
 	}
 }
 
-func (r *Realm) newDateTimeFormat(locales string, options goja.Value, defaults string) *goja.Object {
+func (r *intlRealm) newDateTimeFormat(locales string, options goja.Value, defaults string) *goja.Object {
 	f, err := intl.NewDateTimeFormat(strings.Fields(locales), r.intlOptions(options), intl.Defaults(defaults))
 	r.throwIntl(err)
-	return r.newFormatter(f.Resolved, func(v goja.Value) []intl.Part {
-		ms := v.ToFloat()
+	return r.newFormatter(f.Resolved, func(c goja.FunctionCall) []intl.Part {
+		ms := c.Argument(0).ToFloat()
 		if math.IsNaN(ms) || math.Abs(ms) > maxTimeValue {
 			panic(r.newError("RangeError", "Invalid time value"))
 		}
@@ -63,11 +80,11 @@ func (r *Realm) newDateTimeFormat(locales string, options goja.Value, defaults s
 	})
 }
 
-func (r *Realm) newNumberFormat(locales string, options goja.Value) *goja.Object {
+func (r *intlRealm) newNumberFormat(locales string, options goja.Value) *goja.Object {
 	f, err := intl.NewNumberFormat(strings.Fields(locales), r.intlOptions(options))
 	r.throwIntl(err)
-	return r.newFormatter(f.Resolved, func(v goja.Value) []intl.Part {
-		parts, err := f.Format(decimalText(v))
+	return r.newFormatter(f.Resolved, func(c goja.FunctionCall) []intl.Part {
+		parts, err := f.Format(decimalText(c.Argument(0)))
 		r.throwIntl(err)
 		return parts
 	})
@@ -89,7 +106,7 @@ func decimalText(v goja.Value) string {
 	return number.String()
 }
 
-func (r *Realm) newCollator(locales string, options goja.Value) *goja.Object {
+func (r *intlRealm) newCollator(locales string, options goja.Value) *goja.Object {
 	c, err := intl.NewCollator(strings.Fields(locales), r.intlOptions(options))
 	r.throwIntl(err)
 	return r.newObject(members{
@@ -100,7 +117,7 @@ func (r *Realm) newCollator(locales string, options goja.Value) *goja.Object {
 	})
 }
 
-func (r *Realm) newPluralRules(locales string, options goja.Value) *goja.Object {
+func (r *intlRealm) newPluralRules(locales string, options goja.Value) *goja.Object {
 	p, err := intl.NewPluralRules(strings.Fields(locales), r.intlOptions(options))
 	r.throwIntl(err)
 	return r.newObject(members{
@@ -110,25 +127,42 @@ func (r *Realm) newPluralRules(locales string, options goja.Value) *goja.Object 
 			r.throwIntl(err)
 			return r.rt.ToValue(category)
 		},
-		"selectRange": func(goja.FunctionCall) goja.Value {
-			panic(r.newError("RangeError", "Intl.PluralRules.prototype.selectRange is not supported"))
-		},
+		"selectRange": func() { r.refuse("Intl.PluralRules.prototype.selectRange is not supported") },
 	})
 }
 
-func (r *Realm) newFormatter(resolved []intl.Property, format func(goja.Value) []intl.Part) *goja.Object {
+func (r *intlRealm) newListFormat(locales string, options goja.Value) *goja.Object {
+	f, err := intl.NewListFormat(strings.Fields(locales), r.intlOptions(options))
+	r.throwIntl(err)
+	return r.newObject(members{
+		"resolvedOptions": func(goja.FunctionCall) goja.Value { return r.orderedObject(f.Resolved) },
+		"separator":       f.Separator,
+	})
+}
+
+func (r *intlRealm) newRelativeTimeFormat(locales string, options goja.Value) *goja.Object {
+	f, err := intl.NewRelativeTimeFormat(strings.Fields(locales), r.intlOptions(options))
+	r.throwIntl(err)
+	return r.newFormatter(f.Resolved, func(c goja.FunctionCall) []intl.Part {
+		parts, err := f.Format(c.Argument(0).ToFloat(), c.Argument(1).String())
+		r.throwIntl(err)
+		return parts
+	})
+}
+
+func (r *Realm) newFormatter(resolved []intl.Property, format func(goja.FunctionCall) []intl.Part) *goja.Object {
 	return r.newObject(members{
 		"resolvedOptions": func(goja.FunctionCall) goja.Value { return r.orderedObject(resolved) },
 		"format": func(c goja.FunctionCall) goja.Value {
 			var text strings.Builder
-			for _, p := range format(c.Argument(0)) {
+			for _, p := range format(c) {
 				text.WriteString(p.Value)
 			}
 			return r.rt.ToValue(text.String())
 		},
 		"formatToParts": func(c goja.FunctionCall) goja.Value {
 			var parts []any
-			for _, p := range format(c.Argument(0)) {
+			for _, p := range format(c) {
 				parts = append(parts, r.orderedObject([]intl.Property{{Name: "type", Value: p.Type}, {Name: "value", Value: p.Value}}))
 			}
 			return r.rt.NewArray(parts...)
@@ -162,8 +196,22 @@ func (r *Realm) intlOptions(options goja.Value) intl.Options {
 	}
 }
 
+func (r *intlRealm) refuse(message string) { r.throwIntl(intl.Unsupported(errors.New(message))) }
+
+// warnOnce logs a refusal of valid input. Libraries catch such errors and fall back to other text.
+func (r *intlRealm) warnOnce(message string) {
+	host, ok := r.host.(warner)
+	if ok && len(r.warned) < maxIntlWarnings && !slices.Contains(r.warned, message) {
+		r.warned = append(r.warned, message)
+		host.Warn("Intl threw a RangeError; a script that catches it may return the wrong text: " + message)
+	}
+}
+
 // throwIntl throws err, if there is one, as the error class that ECMA-402 specifies.
-func (r *Realm) throwIntl(err error) {
+func (r *intlRealm) throwIntl(err error) {
+	if _, ok := errors.AsType[intl.UnsupportedError](err); ok {
+		r.warnOnce(err.Error())
+	}
 	if _, ok := errors.AsType[intl.TypeError](err); ok {
 		panic(r.newError("TypeError", "%v", err))
 	}

@@ -50,7 +50,7 @@ func NewCollator(requested []string, options Options) (*Collator, error) {
 	sensitivity := r.choice("sensitivity", "variant", "base", "accent", "case", "variant")
 	r.resolve("sensitivity", sensitivity)
 	if _, ignore, _ := options("ignorePunctuation"); ignore {
-		r.fail(errors.New("unsupported option ignorePunctuation"))
+		r.fail(Unsupported(errors.New("unsupported option ignorePunctuation")))
 	}
 	r.resolve("ignorePunctuation", false)
 	r.fixedOrExtension("collation", "co", "default")

@@ -1,6 +1,6 @@
-// Package intl implements a subset of ECMA-402: date and number formatting for a
-// fixed list of locales, collation and plural rules. A locale or a standard option outside
-// the subset is an error that names it.
+// Package intl implements a subset of ECMA-402: formatting of dates, numbers, lists and
+// relative times for a fixed list of locales, collation and plural rules. A locale or a standard
+// option outside the subset is an error that names it.
 //
 // Patterns and names are Unicode CLDR data (https://www.unicode.org/license.txt),
 // recorded from ICU by generate.mjs. Each locale is decoded on first use.
@@ -46,7 +46,17 @@ type localeData struct {
 	SecondaryGroup, MinGrouping int
 }
 
+// phraseData holds the lists and relative times of one locale.
+type phraseData struct {
+	Lists         map[string]listSeparators // by "type,style"
+	RelativeTimes map[string]struct {       // by "style,unit"
+		Past, Future map[string]string // patterns by plural category
+		Words        map[int]string    // by offset, such as "yesterday" for -1
+	}
+}
+
 var (
+	phrases = lazyFile[map[string]*phraseData]("phrases")
 	index   = lazyFile[indexData]("index")
 	locales = sync.OnceValue(func() map[string]func() *localeData {
 		all := map[string]func() *localeData{}

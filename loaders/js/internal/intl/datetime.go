@@ -115,7 +115,7 @@ func readDateFields(r *reader) dateFields {
 		zone:    r.choice("timeZoneName", "", "short", "long", "shortOffset", "longOffset"),
 	}
 	if d.fractionDigits, _ = r.integer("fractionalSecondDigits", 0, 1, 3); d.fractionDigits > 0 && d.second == "" {
-		r.fail(errors.New("option fractionalSecondDigits is unsupported without option second"))
+		r.fail(Unsupported(errors.New("option fractionalSecondDigits is unsupported without option second")))
 	}
 	return d
 }

@@ -29,8 +29,9 @@ const nameProbes = {
 
 /**
  * Calls record for each combination of choices. The key is the comma-separated values.
+ * @template T
  * @param {Record<string, (string | undefined)[]>} choices
- * @param {(options: Options) => string} record
+ * @param {(options: Options) => T} record
  */
 function table(choices, record) {
   /** @type {Options[]} */
@@ -154,6 +155,31 @@ function recordNumbers(locale) {
   };
 }
 
+/** @param {string} locale */
+function recordPhrases(locale) {
+  const style = ["long", "short", "narrow"];
+  const lists = table({ type: ["conjunction", "disjunction", "unit"], style }, (options) => {
+    const format = new Intl.ListFormat(locale, options);
+    const [before, pair, after] = format.format(["@", "@"]).split("@");
+    if (before || after) throw new Error(`${locale} has text around its lists, which ListFormat cannot represent`);
+    const [, start, middle, end] = format.format(["@", "@", "@", "@"]).split("@");
+    return { pair, start, middle, end };
+  });
+  const rules = new Intl.PluralRules(locale);
+  const unit = ["year", "quarter", "month", "week", "day", "hour", "minute", "second"];
+  const relativeTimes = table({ style, unit }, (options) => {
+    const name = /** @type {Intl.RelativeTimeFormatUnit} */ (options.unit);
+    const always = new Intl.RelativeTimeFormat(locale, options);
+    const auto = new Intl.RelativeTimeFormat(locale, { ...options, numeric: "auto" });
+    /** @param {number} sign */
+    const patterns = (sign) => Object.fromEntries([1, 2, 5, 2.5, 1e6].map((n) =>
+      [rules.select(n), always.format(sign * n, name).replace(n.toLocaleString(locale), "{number}")]));
+    const words = [-2, -1, 0, 1, 2].filter((n) => auto.format(n, name) !== always.format(n, name));
+    return { past: patterns(-1), future: patterns(1), words: Object.fromEntries(words.map((n) => [n, auto.format(n, name)])) };
+  });
+  return { lists, relativeTimes };
+}
+
 /** @param {string} name @param {object} data */
 const write = (name, data) => writeFileSync(`data/${name}.json.gz`, gzipSync(JSON.stringify(data), { level: 9 }));
 
@@ -163,4 +189,5 @@ write("index", {
   currencyDigits: Object.fromEntries(Intl.supportedValuesOf("currency").map((currency) =>
     [currency, new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits])),
 });
+write("phrases", Object.fromEntries(locales.map((locale) => [locale, recordPhrases(locale)])));
 for (const locale of locales) write(locale, { ...recordDates(locale), ...recordZones(locale), ...recordNumbers(locale) });

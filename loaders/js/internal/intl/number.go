@@ -165,7 +165,7 @@ func (f *NumberFormat) Format(number string) ([]Part, error) {
 
 func parseDecimal(text string) (*big.Rat, error) {
 	if len(text) > maxNumberLength {
-		return nil, fmt.Errorf("cannot format a number of more than %d digits", maxNumberLength)
+		return nil, Unsupported(fmt.Errorf("cannot format a number of more than %d digits", maxNumberLength))
 	}
 	x, ok := new(big.Rat).SetString(text)
 	if !ok {

@@ -1,6 +1,7 @@
 package intl
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -32,8 +33,12 @@ func (e TypeError) Error() string { return string(e) }
 // ParseLocale parses a BCP 47 language tag.
 func ParseLocale(name string) (language.Tag, error) {
 	if len(name) <= maxTagLength && !strings.Contains(name, "_") {
-		if tag, err := language.Parse(name); err == nil {
+		tag, err := language.Parse(name)
+		if err == nil {
 			return tag, nil
+		}
+		if _, wellFormed := errors.AsType[language.ValueError](err); wellFormed {
+			return language.Und, Unsupported(fmt.Errorf("unsupported locale %q: %w", name, err))
 		}
 	}
 	return language.Und, fmt.Errorf("invalid locale %.100q; use a BCP 47 language tag such as %q", name, defaultLocale)
@@ -45,15 +50,21 @@ func CanFormat(tag language.Tag) bool { return dataOf(tag) != nil }
 // dataOf completes a bare language with its most likely region. It never
 // substitutes one region or script for another.
 func dataOf(tag language.Tag) func() *localeData {
-	base, _ := tag.Base()
-	region, _ := tag.Region()
-	name := base.String() + "-" + region.String()
+	name := localeName(tag)
 	script, _ := tag.Script()
 	if usual, _ := language.Make(name).Script(); script != usual || len(tag.Variants()) > 0 {
 		return nil
 	}
 	return locales()[name]
 }
+
+func localeName(tag language.Tag) string {
+	base, _ := tag.Base()
+	region, _ := tag.Region()
+	return base.String() + "-" + region.String()
+}
+
+func phrasesOf(tag language.Tag) *phraseData { return (*phrases())[localeName(tag)] }
 
 // reader validates the arguments of a constructor and keeps the first error.
 type reader struct {
@@ -80,7 +91,7 @@ func newReader(requested []string, options Options, supported func(language.Tag)
 			return r, nil
 		}
 	}
-	return nil, fmt.Errorf("unsupported locale %.100q; supported: %s", strings.Join(requested, ", "), strings.Join(offered, ", "))
+	return nil, Unsupported(fmt.Errorf("unsupported locale %.100q; supported: %s", strings.Join(requested, ", "), strings.Join(offered, ", ")))
 }
 
 func (r *reader) fail(err error) {
@@ -104,7 +115,7 @@ func (r *reader) choice(name, fallback string, supported ...string) string {
 		value = fallback
 	}
 	if (ok || value != "") && !slices.Contains(supported, value) {
-		r.fail(fmt.Errorf("unsupported value %.40q for option %s; supported: %s", value, name, strings.Join(supported, ", ")))
+		r.fail(optionError(name, value, fmt.Errorf("unsupported value %.40q for option %s; supported: %s", value, name, strings.Join(supported, ", "))))
 	}
 	return value
 }
@@ -122,8 +133,8 @@ func (r *reader) fixedOrExtension(name, key, only string) {
 
 // reject fails if an option is set.
 func (r *reader) reject(name string) {
-	if _, _, ok := r.options(name); ok {
-		r.fail(fmt.Errorf("unsupported option %s", name))
+	if value, _, ok := r.options(name); ok {
+		r.fail(optionError(name, value, fmt.Errorf("unsupported option %s", name)))
 	}
 }
 

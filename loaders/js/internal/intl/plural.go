@@ -81,7 +81,7 @@ func (p *PluralRules) Select(n float64) (string, error) {
 		return categoryNames[plural.Other], nil
 	}
 	if math.Abs(n) > maxCount {
-		return "", errors.New("Intl.PluralRules does not support numbers above Number.MAX_SAFE_INTEGER")
+		return "", Unsupported(errors.New("Intl.PluralRules does not support numbers above Number.MAX_SAFE_INTEGER"))
 	}
 	x, err := parseDecimal(strconv.FormatFloat(math.Abs(n), 'e', -1, 64))
 	if err != nil {
@@ -89,7 +89,7 @@ func (p *PluralRules) Select(n float64) (string, error) {
 	}
 	integer, fraction := p.digits.round(x)
 	if len(fraction) > maxFractionDigits {
-		return "", fmt.Errorf("Intl.PluralRules supports at most %d fraction digits", maxFractionDigits)
+		return "", Unsupported(fmt.Errorf("Intl.PluralRules supports at most %d fraction digits", maxFractionDigits))
 	}
 	o := operands{i: shorten(integer), v: len(fraction), f: shorten(fraction), t: shorten(strings.TrimRight(fraction, "0"))}
 	return categoryNames[p.rule(o)], nil

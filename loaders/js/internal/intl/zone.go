@@ -22,7 +22,7 @@ var zones sync.Map
 func loadZone(name string) (*time.Location, error) {
 	canonical, ok := index().Zones[strings.ToLower(name)]
 	if !ok {
-		return nil, fmt.Errorf("unsupported value %.60q for option timeZone; use an IANA name such as \"Europe/Berlin\"", name)
+		return nil, optionError("timeZone", name, fmt.Errorf("unsupported value %.60q for option timeZone; use an IANA name such as \"Europe/Berlin\"", name))
 	}
 	if zone, ok := zones.Load(canonical); ok {
 		return zone.(*time.Location), nil

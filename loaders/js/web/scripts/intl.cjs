@@ -1,8 +1,10 @@
-// Intl.DateTimeFormat, Intl.NumberFormat, Intl.Collator and Intl.PluralRules. The other constructors
-// are left undefined, because libraries test for them and have fallbacks.
+// Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat. The other
+// constructors are left undefined, because libraries test for them and have fallbacks.
 
 /**
- * @typedef {{format(value: unknown): string, formatToParts(value: unknown): object[], resolvedOptions(): object}} Formatter
+ * @typedef {{type: string, value: string}} Part
+ * @typedef {{format(...args: unknown[]): string, formatToParts(...args: unknown[]): Part[], resolvedOptions(): object}} Formatter
+ * @typedef {{separator(element: string, index: number, length: number): string, resolvedOptions(): object}} Separators
  * @typedef {{compare(a: unknown, b: unknown): number, resolvedOptions(): object}} Collator
  */
 
@@ -13,6 +15,9 @@
  *   numberFormat(locales: string, options: unknown): Formatter,
  *   collator(locales: string, options: unknown): Collator,
  *   pluralRules(locales: string, options: unknown): object,
+ *   listFormat(locales: string, options: unknown): Separators,
+ *   relativeTimeFormat(locales: string, options: unknown): Formatter,
+ *   refuse(message: string): never,
  *   canonical(locale: string): string,
  *   canFormat(locale: string): boolean,
  *   canCollate(locale: string): boolean,
@@ -30,7 +35,7 @@ const state = Symbol("state");
 function getCanonicalLocales(locales = []) {
   if (typeof locales === "string") return [native.canonical(locales)];
   const list = /** @type {ArrayLike<unknown>} */ (locales);
-  if (list.length > maxLocales) throw new RangeError(`a list of locales may have at most ${maxLocales} entries`);
+  if (list.length > maxLocales) native.refuse(`a list of locales may have at most ${maxLocales} entries`);
   return [...new Set(Array.from(list, (locale) => native.canonical(`${locale}`)))];
 }
 
@@ -52,6 +57,31 @@ const collator = (locales, options) => native.collator(getCanonicalLocales(local
 
 /** @param {unknown} locales @param {unknown} options */
 const pluralRules = (locales, options) => native.pluralRules(getCanonicalLocales(locales).join(" "), options);
+
+/** @param {unknown} locales @param {unknown} options */
+function listFormat(locales, options) {
+  const { separator, resolvedOptions } = native.listFormat(getCanonicalLocales(locales).join(" "), options);
+  /** @param {Iterable<unknown>} list @returns {Part[]} */
+  const formatToParts = (list = []) => [...list].flatMap((value, i, { length }) => {
+    if (typeof value !== "string") throw new TypeError("Intl.ListFormat can format only strings");
+    const parts = [{ type: "literal", value: i > 0 ? separator(value, i, length) : "" }, { type: "element", value }];
+    return parts.filter((part) => part.value !== "");
+  });
+  const format = (/** @type {Iterable<unknown>} */ list) => formatToParts(list).map((part) => part.value).join("");
+  return { format, formatToParts, resolvedOptions };
+}
+
+/** @param {unknown} locales @param {unknown} options @returns {Formatter} */
+function relativeTimeFormat(locales, options) {
+  const formatter = native.relativeTimeFormat(getCanonicalLocales(locales).join(" "), options);
+  const singular = (/** @type {unknown} */ unit) => `${unit}`.replace(/s$/, "");
+  return {
+    format: (offset, unit) => formatter.format(offset, singular(unit)),
+    formatToParts: (offset, unit) => formatter.formatToParts(offset, singular(unit))
+      .map((part) => (part.type === "literal" ? part : { ...part, unit: singular(unit) })),
+    resolvedOptions: formatter.resolvedOptions,
+  };
+}
 
 /** @param {"upper" | "lower"} to @param {string} text @param {unknown} locales */
 const changeCase = (to, text, locales) => native[to](text, getCanonicalLocales(locales)[0] ?? "en");
@@ -77,7 +107,7 @@ function service(name, create, supports, bound, methods) {
   if (bound) Object.defineProperty(Service.prototype, bound, { get() { return this[state][bound]; }, configurable: true });
   for (const method of methods) {
     Object.defineProperty(Service.prototype, method, {
-      value(/** @type {unknown} */ argument) { return this[state][method](argument); },
+      value(/** @type {unknown[]} */ ...args) { return this[state][method](...args); },
       writable: true,
       configurable: true,
     });
@@ -90,6 +120,8 @@ const namespace = {
   NumberFormat: service("NumberFormat", numberFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
   Collator: service("Collator", collator, native.canCollate, "compare", ["resolvedOptions"]),
   PluralRules: service("PluralRules", pluralRules, native.canPluralize, null, ["select", "selectRange", "resolvedOptions"]),
+  ListFormat: service("ListFormat", listFormat, native.canFormat, null, ["format", "formatToParts", "resolvedOptions"]),
+  RelativeTimeFormat: service("RelativeTimeFormat", relativeTimeFormat, native.canFormat, null, ["format", "formatToParts", "resolvedOptions"]),
   getCanonicalLocales,
   [Symbol.toStringTag]: "Intl",
 };
