@@ -65,6 +65,22 @@ func TestPooledCallsSeeOnlyTheirOwnStore(t *testing.T) {
 	})
 }
 
+func TestPooledHandlersBeginWithoutAStore(t *testing.T) {
+	withPooled(t, `const storage = new AsyncLocalStorage()
+		export default { fetch(request) {
+			const found = storage.getStore()
+			storage.enterWith(request.url)
+			if (found) throw new Error("the call began with " + found)
+			return new Response("")
+		} }`, func(t *testing.T, l js.Loader, _ *barrier) {
+		for _, key := range []string{"/ada", "/lin"} {
+			if _, err := l.Load(t.Context(), loader.Request{Key: key}); err != nil {
+				t.Errorf("%s: %v", key, err)
+			}
+		}
+	})
+}
+
 // The engine does not report the jobs of thenables. Where their context is in doubt, they must get none.
 func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
 	const body = `const storage = new AsyncLocalStorage(), counts = { own: 0, none: 0, foreign: 0 }

@@ -141,6 +141,7 @@ func method(o *goja.Object, name string) goja.Callable {
 
 // invoke calls a function of the script's and awaits what it returns.
 func (r *run) invoke(f goja.Callable, this, arg goja.Value, what string) (goja.Value, error) {
+	r.asyncContext.enter(&r.firstFrame)
 	v, err := f(this, arg, r.context)
 	if err != nil {
 		return nil, r.failure(err)

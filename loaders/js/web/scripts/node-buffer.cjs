@@ -89,7 +89,7 @@ Object.assign(Buffer, {
 /** @type {Record<string, unknown> & ThisType<Uint8Array>} */
 const methods = {
   /** @param {unknown} [encoding] @param {unknown} [start] @param {unknown} [end] */
-  toString(encoding, start = 0, end = this.length) {
+  toString(encoding, start = 0, end = Infinity) {
     const first = clamp(start, this.length), last = clamp(end, this.length);
     return first < last ? native.decode(range(this, first, last), canonicalEncoding(encoding)) : "";
   },

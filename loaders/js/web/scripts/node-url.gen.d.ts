@@ -1,2 +1,2 @@
-declare const library: Record<string, (value: unknown) => unknown>
+declare const library: Record<"Url" | "parse" | "resolve" | "resolveObject" | "format" | "fileURLToPath", (value: unknown) => unknown>
 export = library

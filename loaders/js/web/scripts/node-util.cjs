@@ -78,8 +78,11 @@ function url() {
   function formatAny(value, { auth = true, fragment = true, search = true, unicode = false } = {}) {
     if (!(value instanceof URL)) return format(value);
     if (unicode) require("./node-unsupported.cjs").unsupported("the option unicode of url.format")();
-    const removed = { ...auth || { username: "", password: "" }, ...fragment || { hash: "" }, ...search || { search: "" } };
-    return Object.assign(new URL(value.href), removed).href;
+    const copy = new URL(value.href);
+    if (!auth) copy.username = copy.password = "";
+    if (!fragment) copy.hash = "";
+    if (!search) copy.search = "";
+    return copy.href;
   }
   return { URL, URLSearchParams, Url, parse, resolve, resolveObject, format: formatAny, fileURLToPath };
 }
