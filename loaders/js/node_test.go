@@ -81,17 +81,20 @@ func TestPooledHandlersBeginWithoutAStore(t *testing.T) {
 	})
 }
 
-// The engine does not report the jobs of thenables. Where their context is in doubt, they must get none.
+// The engine does not report the jobs of thenables. Where their context is in doubt, using a store must throw.
 func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
-	const body = `const storage = new AsyncLocalStorage(), counts = { own: 0, none: 0, foreign: 0 }
+	const body = `const storage = new AsyncLocalStorage(), counts = { own: 0, refused: 0, wrong: 0 }
 		let seed = 1
 		const random = (limit) => (seed = seed * 48271 % 2147483647) % limit
 		for (let round = 0; round < 200; round++) {
 			let open
 			const gate = new Promise((resolve) => open = resolve)
 			const work = (name, depth) => {
-				const seen = storage.getStore()
-				counts[seen === name ? "own" : seen === undefined ? "none" : "foreign"]++
+				try {
+					counts[storage.getStore() === name ? "own" : "wrong"]++
+				} catch {
+					return counts.refused++
+				}
 				const next = () => work(name, depth - 1)
 				return depth > 0 && [
 					() => ({ then: (resolve) => resolve(next()) }), () => ({ then: (resolve) => (open(), resolve(next())) }),
@@ -101,9 +104,9 @@ func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
 			}
 			const all = ["a", "b", "c"].map((name) => storage.run(name, async () => work(name, 6)))
 			setTimeout(open)
-			await Promise.all(all)
+			await Promise.allSettled(all)
 		}
-		return [counts.foreign, counts.own > 10 * counts.none]`
+		return [counts.wrong, counts.own > 10 * counts.refused]`
 	if r, err := load(t, "json", body); err != nil || string(r.Value) != "[0,true]" {
 		t.Errorf("got %s, %v", r.Value, err)
 	}

@@ -5,12 +5,15 @@ package guest
 // goja reports when a promise reaction is registered and when it runs. It does not report the job that calls
 // the then method of a thenable, which is how query builders send their request. But jobs run in the order in
 // which they were queued. So whenever the frame changes, a marker is queued, and an unreported job runs in the
-// frame of the last marker before it. If that frame could be the wrong one, the job runs without any.
+// frame of the last marker before it. If that frame could be the wrong one, using a store throws.
 
 import "github.com/dop251/goja"
 
 // frame is an immutable set of stores. Each call begins with an empty one of its own.
 type frame struct{ stores goja.Value }
+
+// unknownFrame stands for a frame that cannot be determined.
+var unknownFrame = &frame{}
 
 // asyncContext is a goja.AsyncContextTracker. A runtime has none until its script uses AsyncLocalStorage, and the
 // methods that the runtime itself calls accept a nil receiver.
@@ -102,7 +105,7 @@ func (a *asyncContext) Resumed(registered any) {
 	}
 	c, ok := registered.(continuation)
 	if !ok { // the reaction is older than a
-		c.call = registered
+		c = continuation{call: registered, frame: &frame{}}
 	}
 	if a.calls != nil {
 		a.calls.Resumed(c.call)
@@ -119,17 +122,21 @@ func (a *asyncContext) Exited() {
 		a.calls.Exited()
 	}
 	a.current = a.ambient.frame
-	if a.marked.frame != nil && a.marked.frame != a.current {
-		a.mark(marker{})
+	if a.marked.frame != unknownFrame && a.marked.frame != a.current {
+		a.mark(marker{frame: unknownFrame})
 	}
 }
 
 // Stores returns the stores of the current frame, or nil.
 func (h webHost) Stores() goja.Value {
-	if f := h.asyncContext.frame(); f != nil {
+	switch f := h.asyncContext.frame(); f {
+	case nil:
+		return nil
+	case unknownFrame:
+		panic(h.rt.NewTypeError("AsyncLocalStorage cannot follow this thenable; await it in an async function instead of returning it"))
+	default:
 		return f.stores
 	}
-	return nil
 }
 
 // SetStores enters a new frame.

@@ -1,7 +1,7 @@
 //case:key /?size=2
 //case:key /?size=8
-
 //case:refused zlib.createDeflate is not supported
+
 import { PNG } from "pngjs"
 
 export default {
