@@ -43,6 +43,7 @@ type attempt struct {
 	task   *sched.Task // may be nil; set before the call runs
 	asleep bool
 	limit  timeLimit
+	host   host
 
 	soleCall   int // member.assigned when it began on an idle instance, else 0
 	wasBlocked bool

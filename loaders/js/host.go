@@ -30,7 +30,8 @@ var _ guest.Host = (*host)(nil)
 // host begins the budgets of an attempt. That of the log is the whole call's.
 func (l *single) host(a *attempt, bodies capability.MemoryReserver, log *capability.Log) *host {
 	c := &l.spec.Capabilities
-	return &host{attempt: a, set: c, fetch: c.Fetch.BeginReserving(bodies), log: log}
+	a.host = host{attempt: a, set: c, fetch: c.Fetch.BeginReserving(bodies), log: log}
+	return &a.host
 }
 
 func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
