@@ -57,9 +57,18 @@ func checkEmbedded(t *testing.T, library, entry, script string, footer func(*tes
 	checkGenerated(t, script, result.Code)
 }
 
-func generatedBanner(t *testing.T, library string) string {
-	return "// Code generated from " + library + " by \"go test ./tests/ecosystem/npm -run Embedded -update\". DO NOT EDIT.\n/*\n" +
-		string(readFile(t, filepath.Join(prereq.NodeModules(t, "."), library, "LICENSE"))) + "*/"
+// generatedBanner names the first library, and has the licenses of all.
+func generatedBanner(t *testing.T, libraries ...string) string {
+	var licenses []string
+	for _, library := range libraries {
+		files, err := filepath.Glob(filepath.Join(prereq.NodeModules(t, "."), library, "LICENSE*"))
+		if err != nil || len(files) != 1 {
+			t.Fatalf("find the license of %s: %q, %v", library, files, err)
+		}
+		licenses = append(licenses, string(readFile(t, files[0])))
+	}
+	return "// Code generated from " + libraries[0] + " by \"go test ./tests/ecosystem/npm -run Embedded -update\". DO NOT EDIT.\n/*\n" +
+		strings.Join(licenses, "\n") + "*/"
 }
 
 func checkGenerated(t *testing.T, script string, code []byte) {

@@ -18,11 +18,11 @@ import (
 func TestEmbeddedNodeLibraries(t *testing.T) {
 	const unenv = "unenv/dist/runtime/node/"
 	for script, l := range map[string]nodeLibrary{
-		"node-buffer.gen.js":      {"unenv", unenv + "internal/buffer/buffer.mjs", ""},
-		"node-events.gen.js":      {"unenv", unenv + "events.mjs", ".default"},
-		"node-punycode.gen.js":    {"unenv", unenv + "punycode.mjs", ".default"},
-		"node-querystring.gen.js": {"unenv", unenv + "querystring.mjs", ".default"},
-		"node-url.gen.js":         {"unenv", unenv + "url.mjs", ""},
+		"node-buffer.gen.js":      {"unenv buffer ieee754 base64-js", unenv + "internal/buffer/buffer.mjs", ""},
+		"node-events.gen.js":      {"unenv events", unenv + "events.mjs", ".default"},
+		"node-punycode.gen.js":    {"punycode", "punycode/punycode.js", ""},
+		"node-querystring.gen.js": {"unenv events", unenv + "querystring.mjs", ".default"},
+		"node-url.gen.js":         {"unenv events punycode", unenv + "url.mjs", ""},
 		"node-path.gen.js":        {"path-browserify", "path-browserify/index.js", ""},
 		"node-inspect.gen.js":     {"node-inspect-extracted", "node-inspect-extracted/dist/inspect.js", ""},
 		"node-stream.gen.js":      {"readable-stream", "readable-stream/lib/stream.js", ""},
@@ -40,8 +40,9 @@ func TestEmbeddedNodeLibraries(t *testing.T) {
 }
 
 type nodeLibrary struct {
-	name, entry string
-	member      string // selects what the script exports
+	licenses string // the package, and those that have the licenses of code that it includes
+	entry    string
+	member   string // selects what the script exports
 }
 
 // platformImports are the libraries' imports that the platform provides.
@@ -88,7 +89,7 @@ func (l nodeLibrary) bundle(t *testing.T) []byte {
 		AbsWorkingDir: modules, Bundle: true, Format: api.FormatCommonJS, Platform: api.PlatformBrowser,
 		Target: api.ES2022, Supported: map[string]bool{"async-generator": false, "for-await": false},
 		MinifyWhitespace: true, LegalComments: api.LegalCommentsEndOfFile, LineLimit: 200,
-		Banner:  map[string]string{"js": generatedBanner(t, l.name)},
+		Banner:  map[string]string{"js": generatedBanner(t, strings.Fields(l.licenses)...)},
 		Plugins: []api.Plugin{{Name: "platform", Setup: importFromPlatform}, {Name: "corrections", Setup: correctSources}},
 	})
 	if len(result.Errors) > 0 {

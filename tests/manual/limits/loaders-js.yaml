@@ -104,6 +104,11 @@ limits:
     constant: loaders/internal/webcrypto.maxRSABits
     scope: key
     beyond: The operation throws.
+  - name: Size of the PEM text of a key
+    constant: loaders/internal/webcrypto.maxPEMBytes
+    unit: bytes
+    scope: key
+    beyond: The operation throws.
   - name: Bits of a generated RSA key
     constant: loaders/internal/webcrypto.maxGeneratedRSABits
     scope: key
