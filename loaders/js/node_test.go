@@ -67,17 +67,25 @@ func TestPooledCallsSeeOnlyTheirOwnStore(t *testing.T) {
 
 func TestPooledHandlersBeginWithoutAStore(t *testing.T) {
 	withPooled(t, `const storage = new AsyncLocalStorage()
-		export default { fetch(request) {
+		export default { async fetch(request, env, ctx) {
 			const found = storage.getStore()
 			storage.enterWith(request.url)
+			await ctx.sleep(0)
+			await ctx.get("barrier", "k")
 			if (found) throw new Error("the call began with " + found)
 			return new Response("")
-		} }`, func(t *testing.T, l js.Loader, _ *barrier) {
+		} }`, func(t *testing.T, l js.Loader, b *barrier) {
+		var loads sync.WaitGroup
 		for _, key := range []string{"/ada", "/lin"} {
-			if _, err := l.Load(t.Context(), loader.Request{Key: key}); err != nil {
-				t.Errorf("%s: %v", key, err)
-			}
+			loads.Go(func() {
+				if _, err := l.Load(t.Context(), loader.Request{Key: key}); err != nil {
+					t.Errorf("%s: %v", key, err)
+				}
+			})
+			b.awaitReads(t, 1)
 		}
+		close(b.opened)
+		loads.Wait()
 	})
 }
 
@@ -107,9 +115,8 @@ func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
 			await Promise.allSettled(all)
 		}
 		return [counts.wrong, counts.own > 10 * counts.refused]`
-	if r, err := load(t, "json", body); err != nil || string(r.Value) != "[0,true]" {
-		t.Errorf("got %s, %v", r.Value, err)
-	}
+	l := open(t, js.Spec{Name: "a.js", Source: []byte("export async function load() {" + body + "}"), Isolation: js.Trusted})
+	expectLoad(t, l, "k", "[0,true]")
 }
 
 func TestUnsupportedAPIsAreNamed(t *testing.T) {

@@ -121,6 +121,7 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		Loader:  textFiles,
 	}
 	options.Plugins = append(options.Plugins,
+		api.Plugin{Name: "text-files", Setup: checkTextFiles},
 		api.Plugin{Name: "binary-files", Setup: loadBinaryFiles},
 		api.Plugin{Name: "style-sheets", Setup: loadStyleSheets},
 		api.Plugin{Name: "cloudflare", Setup: refuseCloudflareModules})

@@ -26,3 +26,15 @@ func TestBundleUsesPortableAWSXMLParser(t *testing.T) {
 		}
 	}
 }
+
+func TestBundleRefusesTextThatIsNotUTF8(t *testing.T) {
+	dir := t.TempDir()
+	for name, content := range map[string]string{"a.js": `export { default as load } from "./a.txt"`, "a.txt": "Zo\xeb"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, _, _, err := BundleSources(filepath.Join(dir, "a.js"), false); err == nil || !strings.Contains(err.Error(), "a.txt is not UTF-8") {
+		t.Errorf("got %v", err)
+	}
+}

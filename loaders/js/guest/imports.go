@@ -11,12 +11,27 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/evanw/esbuild/pkg/api"
 )
 
 // textFiles are imported as strings, as by Wrangler's default rules.
 var textFiles = map[string]api.Loader{".txt": api.LoaderText, ".html": api.LoaderText, ".sql": api.LoaderText}
+
+// checkTextFiles rejects text in another encoding, which the bundler would garble.
+func checkTextFiles(b api.PluginBuild) {
+	b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: "file"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
+		if kind, stated := a.With["type"]; stated && kind != "text" || !stated && textFiles[filepath.Ext(a.Path)] != api.LoaderText {
+			return api.OnLoadResult{}, nil
+		}
+		data, err := os.ReadFile(a.Path)
+		if err == nil && !utf8.Valid(data) {
+			err = fmt.Errorf(`%s is not UTF-8; convert it, or import it with { type: "bytes" }`, filepath.Base(a.Path))
+		}
+		return api.OnLoadResult{}, err
+	})
+}
 
 // loadBinaryFiles imports a .bin file as an ArrayBuffer, as Wrangler does, unless the import names a type.
 func loadBinaryFiles(b api.PluginBuild) {

@@ -23,6 +23,7 @@ var alternatives = map[string]string{
 	"HTMLRewriter":   "; cocache does not support it, so bundle an HTML parser such as cheerio",
 	"WebSocketPair":  "; a loader cannot open sockets, so use fetch",
 	"__dirname":      "; a loader has no files, so import the data",
+	"document":       "; if a package's build for browsers needs it, pass it a document from linkedom",
 	"XMLHttpRequest": "; use fetch",
 	"global":         "; use globalThis",
 	"window":         "; use globalThis",

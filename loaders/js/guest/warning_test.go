@@ -31,6 +31,7 @@ func TestIntlWarnsOnceAboutValidInputThatItRefuses(t *testing.T) {
 		`Intl.DateTimeFormat("en", {dayPeriod: "long"})`:         "dayPeriod",
 		`Intl.DateTimeFormat("en", {fractionalSecondDigits: 1})`: "fractionalSecondDigits",
 		`"a".localeCompare("b", "en", {ignorePunctuation: 1})`:   "ignorePunctuation",
+		`new Intl.Locale("en")`:                                  "Intl.Locale",
 		`new Intl.PluralRules().selectRange(1, 2)`:               "selectRange",
 		`new Intl.PluralRules().select(2 ** 53)`:                 "MAX_SAFE_INTEGER",
 		`Intl.Collator(Array(101).fill("en"))`:                   "100 entries",

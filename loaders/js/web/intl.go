@@ -59,6 +59,7 @@ func intlNatives(realm *Realm) members {
 		"listFormat":         r.newListFormat,
 		"relativeTimeFormat": r.newRelativeTimeFormat,
 		"refuse":             r.refuse,
+		"warn":               r.warnOnce,
 		"canonical":          func(locale string) string { return parse(locale).String() },
 		"canFormat":          func(locale string) bool { return intl.CanFormat(parse(locale)) },
 		"canCollate":         func(locale string) bool { return intl.CanCollate(parse(locale)) },
@@ -198,19 +199,19 @@ func (r *Realm) intlOptions(options goja.Value) intl.Options {
 
 func (r *intlRealm) refuse(message string) { r.throwIntl(intl.Unsupported(errors.New(message))) }
 
-// warnOnce logs a refusal of valid input. Libraries catch such errors and fall back to other text.
+// warnOnce logs that something is unsupported. Libraries notice that, and fall back to other text.
 func (r *intlRealm) warnOnce(message string) {
 	host, ok := r.host.(warner)
 	if ok && len(r.warned) < maxIntlWarnings && !slices.Contains(r.warned, message) {
 		r.warned = append(r.warned, message)
-		host.Warn("Intl threw a RangeError; a script that catches it may return the wrong text: " + message)
+		host.Warn(message)
 	}
 }
 
 // throwIntl throws err, if there is one, as the error class that ECMA-402 specifies.
 func (r *intlRealm) throwIntl(err error) {
 	if _, ok := errors.AsType[intl.UnsupportedError](err); ok {
-		r.warnOnce(err.Error())
+		r.warnOnce("Intl threw a RangeError; a script that catches it may return the wrong text: " + err.Error())
 	}
 	if _, ok := errors.AsType[intl.TypeError](err); ok {
 		panic(r.newError("TypeError", "%v", err))

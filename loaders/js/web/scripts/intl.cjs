@@ -18,6 +18,7 @@
  *   listFormat(locales: string, options: unknown): Separators,
  *   relativeTimeFormat(locales: string, options: unknown): Formatter,
  *   refuse(message: string): never,
+ *   warn(message: string): void,
  *   canonical(locale: string): string,
  *   canFormat(locale: string): boolean,
  *   canCollate(locale: string): boolean,
@@ -125,5 +126,14 @@ const namespace = {
   getCanonicalLocales,
   [Symbol.toStringTag]: "Intl",
 };
+
+// A library that looks for one of these usually continues with rules for English.
+const missing = ["DisplayNames", "DurationFormat", "Locale", "Segmenter", "supportedValuesOf"];
+Object.setPrototypeOf(namespace, new Proxy({}, {
+  get(target, name, receiver) {
+    if (missing.includes(String(name))) native.warn(`Intl.${String(name)} is not defined; a script that does without it may return a wrong result`);
+    return Reflect.get(target, name, receiver);
+  },
+}));
 
 module.exports = { Intl: namespace, dateTimeFormat, numberFormat, collator, changeCase };

@@ -23,7 +23,7 @@ const implementations = {
   assert: () => Object.assign(require("./node-assert.cjs").assert, { strict: load("assert/strict") }),
   "assert/strict": () => require("./node-assert.cjs").strict,
   async_hooks: () => ({ ...require("./node-async.cjs") }),
-  buffer: () => ({ ...require("./node-buffer.cjs"), ...require("./blob.cjs"), ...pick(globalThis, "atob btoa") }),
+  buffer: () => ({ ...pick(require("./node-buffer.cjs"), "Buffer kMaxLength"), ...pick(globalThis, "Blob File atob btoa") }),
   crypto: () => require("./node-crypto.cjs"),
   diagnostics_channel: () => ({ channel, hasSubscribers: () => false, tracingChannel: () => ({ hasSubscribers: false }) }),
   events: () => require("./node-events.cjs"),
