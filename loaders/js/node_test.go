@@ -36,7 +36,7 @@ func TestPooledCallsSeeOnlyTheirOwnStore(t *testing.T) {
 			return seen.join()
 		}
 		export function load(key, ctx) {
-			if (store() !== undefined) return "the call began with " + store()
+			if (store() !== "the top level") return "the call began with " + store()
 			if (key % 2) return storage.run(key, observe, ctx, key)
 			storage.enterWith(key)
 			return observe(ctx, key)
@@ -122,20 +122,22 @@ func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
 func TestUnsupportedAPIsAreNamed(t *testing.T) {
 	const prelude = `const node = __cocacheNodeModule; return `
 	for code, want := range map[string]string{
-		`node("fs").readFileSync("a")`:                 "fs.readFileSync is not supported by cocache; a loader has no files",
-		`node("fs").promises.readFile("a")`:            "fs/promises.readFile is not supported",
-		`new (class extends node("net").Socket {})()`:  "net.Socket is not supported by cocache; a loader cannot open sockets, so use fetch",
-		`node("https").globalAgent`:                    "https.globalAgent is not supported",
-		`node("path").win32.join("a")`:                 "path/win32.join is not supported",
-		`node("util").isDeepStrictEqual(1, 1)`:         "util.isDeepStrictEqual is not supported",
-		`node("assert").deepEqual(1, 1)`:               "assert.deepEqual is not supported",
-		`node("crypto").createCipheriv("aes-128-gcm")`: "crypto.createCipheriv is not supported by cocache; use crypto.subtle",
-		`node("crypto").createHash("ripemd160")`:       `the hash "ripemd160" is not supported`,
-		`node("module").createRequire("/")("left")`:    "Cannot find module 'left'",
-		`process.exit(1)`:                              "exit",
-		`new WebSocket("wss://a.test")`:                "WebSocket is not supported by cocache; a loader cannot open sockets",
-		`new HTMLRewriter()`:                           "HTMLRewriter is not defined; cocache does not support it, so bundle an HTML parser",
-		`WebAssembly.compile([])`:                      "or write a Wasm loader",
+		`node("fs").readFileSync("a")`:                     "fs.readFileSync is not supported by cocache; a loader has no files",
+		`node("fs").promises.readFile("a")`:                "fs/promises.readFile is not supported",
+		`new (class extends node("net").Socket {})()`:      "net.Socket is not supported by cocache; a loader cannot open sockets, so use fetch",
+		`node("https").globalAgent`:                        "https.globalAgent is not supported",
+		`node("path").win32.join("a")`:                     "path/win32.join is not supported",
+		`node("util").isDeepStrictEqual(1, 1)`:             "util.isDeepStrictEqual is not supported",
+		`node("assert").deepEqual(1, 1)`:                   "assert.deepEqual is not supported",
+		`node("crypto").createCipheriv("aes-128-gcm")`:     "crypto.createCipheriv is not supported by cocache; use crypto.subtle",
+		`node("crypto").createHash("ripemd160")`:           `the hash "ripemd160" is not supported`,
+		`node("module").createRequire("/")("left")`:        "Cannot find module 'left'",
+		`node("stream").isDisturbed(new ReadableStream())`: "stream.isDisturbed for a web stream is not supported",
+		`node("crypto").sign(null, "", { key: { kty: "OKP", crv: "Ed25519", x: "A".repeat(43) }, format: "jwk", context: Buffer.of(1) })`: "the option context is not supported",
+		`process.exit(1)`:               "exit",
+		`new WebSocket("wss://a.test")`: "WebSocket is not supported by cocache; a loader cannot open sockets",
+		`new HTMLRewriter()`:            "HTMLRewriter is not defined; cocache does not support it, so bundle an HTML parser",
+		`WebAssembly.compile([])`:       "or write a Wasm loader",
 
 		`node("crypto").createSecretKey("-----BEGIN PUBLIC KEY-----")`: "the secret is a key in PEM format",
 	} {

@@ -9,7 +9,7 @@ package guest
 
 import "github.com/dop251/goja"
 
-// frame is an immutable set of stores. Each call begins with an empty one of its own.
+// frame is a set of stores. Each call begins with one of its own, which has the top level's stores.
 type frame struct{ stores goja.Value }
 
 // unknownFrame stands for a frame that cannot be determined.
@@ -142,7 +142,7 @@ func (h webHost) Stores() goja.Value {
 // SetStores enters a new frame.
 func (h webHost) SetStores(stores goja.Value) {
 	if h.asyncContext == nil {
-		h.run.asyncContext = h.newAsyncContext()
+		h.asyncContext = h.newAsyncContext()
 	}
 	h.asyncContext.enter(&frame{stores})
 }

@@ -56,6 +56,7 @@ func (r *run) startTopLevel() error {
 		}
 		call, _ := goja.AssertFunction(wrapper)
 		r.topLevel, err = call(goja.Undefined(), exports, r.module)
+		r.topLevelStores = webHost{r}.Stores()
 		return err
 	})
 }

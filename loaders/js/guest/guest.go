@@ -135,6 +135,7 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 			return err
 		}
 	}
+	c.firstFrame.stores = r.topLevelStores
 	return f(r, r.exports)
 }
 
@@ -182,8 +183,9 @@ type run struct {
 	module   *goja.Object // nil until the top level starts
 	topLevel goja.Value   // its result, a promise if it awaits
 
-	lastTimerID  int64
-	asyncContext *asyncContext // nil until the script sets a store
+	lastTimerID    int64
+	asyncContext   *asyncContext // nil until the script sets a store
+	topLevelStores goja.Value
 
 	trampoline goja.Callable // calls tried; reused because creating a function is expensive
 	tried      func()

@@ -90,9 +90,9 @@ func (g *global) json(builtin *goja.Object) goja.Value {
 		v := builtin.Get(name)
 		switch name {
 		case "parse":
-			v = g.rt.ToValue(g.parseJSON)
+			v = g.named(g.parseJSON, name, 2)
 		case "stringify":
-			v = g.rt.ToValue(g.stringifyJSON(g.nativeOf(v)))
+			v = g.named(g.stringifyJSON(g.nativeOf(v)), name, 3)
 		}
 		if err := o.DefineDataProperty(name, v, goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_FALSE); err != nil {
 			panic(err)

@@ -38,6 +38,7 @@ func nodeParts() []part {
 		{name: "node-assert"},
 		{name: "node-decoder"},
 		{name: "node-events"},
+		{name: "node-floats"},
 		{name: "node-stream"},
 		{name: "node-buffer.gen.js"},
 		{name: "node-events.gen.js"},

@@ -91,7 +91,7 @@ func standardParts() []part {
 		{name: "eval", globals: []string{"Function"}, natives: evalNatives, detect: mayCompileCode},
 		{name: "regexp", natives: regexpNatives, triggers: []string{"hasIndices", "unicodeSets"}, detect: mayUseNewFlags},
 		{name: "unicodesets"},
-		{name: "lastmatch", detect: mayReadLastMatch},
+		{name: "lastmatch", natives: lastMatchNatives, detect: mayReadLastMatch},
 		{name: "fromasync", triggers: []string{"fromAsync"}},
 		{name: "log10", triggers: []string{"log10"}},
 		{name: "stacktrace", triggers: []string{"captureStackTrace"}},

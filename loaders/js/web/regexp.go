@@ -96,3 +96,15 @@ var lastMatchUse = regexp.MustCompile(`RegExp(\.(\$[1-9_]|input|last|left|right)
 func mayReadLastMatch(script string) bool {
 	return strings.Contains(script, "RegExp") && lastMatchUse.MatchString(script)
 }
+
+func lastMatchNatives(r *Realm) members {
+	// The platform's own patterns must not replace the script's last match.
+	return members{"calledByPlatform": func(goja.FunctionCall) goja.Value {
+		for _, frame := range r.rt.CaptureCallStack(8, nil) {
+			if source := frame.SrcName(); source != "<native>" && (source != Source || frame.FuncName() != "exec") {
+				return r.rt.ToValue(source == Source)
+			}
+		}
+		return r.rt.ToValue(false)
+	}}
+}

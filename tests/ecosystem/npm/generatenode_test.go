@@ -18,7 +18,7 @@ import (
 func TestEmbeddedNodeLibraries(t *testing.T) {
 	const unenv = "unenv/dist/runtime/node/"
 	for script, l := range map[string]nodeLibrary{
-		"node-buffer.gen.js":      {"unenv buffer ieee754 base64-js", unenv + "internal/buffer/buffer.mjs", ""},
+		"node-buffer.gen.js":      {"unenv buffer base64-js", unenv + "internal/buffer/buffer.mjs", ""},
 		"node-events.gen.js":      {"unenv events", unenv + "events.mjs", ".default"},
 		"node-punycode.gen.js":    {"punycode", "punycode/punycode.js", ""},
 		"node-querystring.gen.js": {"unenv events", unenv + "querystring.mjs", ".default"},
@@ -57,12 +57,18 @@ var platformImports = map[string]string{
 	"string_decoder/":  `require("./node-decoder.cjs")`,
 }
 
-// corrections are replacements in the libraries' sources, by file name. The engine has neither
-// Atomics nor the prototypes of async generators.
+// corrections are replacements in the libraries' sources, by file name. $& stands for the replaced text.
+// The engine has neither Atomics nor the prototypes of async generators.
 var corrections = map[string][][2]string{
 	"internal/events/events.mjs": {
 		{"Object.getPrototypeOf(Object.getPrototypeOf(async function* () {}).prototype)", "{}"},
+		{"Array.prototype.push(listeners, ", "listeners.push("},
+		{"Array.prototype.unshift(args, ", "args.unshift("},
+		{"function checkListener(listener) {", `$& if (typeof listener !== "function") throw new TypeError("a listener must be a function");`},
 		{"const AbortError = Error;", `class AbortError extends Error { name = "AbortError"; code = "ABORT_ERR" }`},
+	},
+	"internal/buffer/buffer.mjs": {
+		{`import * as ieee754 from "./ieee754.mjs";`, `const ieee754 = require("./node-floats.cjs");`}, // it rounds ties wrongly
 	},
 	"node/url.mjs": {
 		{"class Url {", "class Url { protocol; slashes; auth; host; port; hostname; hash; search; query; pathname; path;"}, // Node's order
@@ -122,7 +128,7 @@ func correctSources(b api.PluginBuild) {
 				if err == nil && !strings.Contains(source, r[0]) {
 					err = fmt.Errorf("%s lacks %q; check whether it still needs that correction", file, r[0])
 				}
-				source = strings.ReplaceAll(source, r[0], r[1])
+				source = strings.ReplaceAll(source, r[0], strings.ReplaceAll(r[1], "$&", r[0]))
 			}
 			return api.OnLoadResult{Contents: &source}, err
 		})

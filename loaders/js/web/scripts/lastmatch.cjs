@@ -1,5 +1,7 @@
 // RegExp.$1 and its relatives. Replacing exec makes every method of the engine call it, and disables their fast paths.
 
+/** @type {{calledByPlatform(): boolean}} */
+const native = require("native");
 const { define } = require("./define.cjs");
 
 const { exec } = RegExp.prototype;
@@ -9,7 +11,7 @@ define(RegExp.prototype, {
   /** @param {string} text */
   exec(text) {
     const match = exec.call(this, text);
-    if (match) last = { groups: match.slice(), input: match.input, index: match.index };
+    if (match && !native.calledByPlatform()) last = { groups: match.slice(), input: match.input, index: match.index };
     return match;
   },
 });

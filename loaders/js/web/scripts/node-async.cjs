@@ -1,4 +1,4 @@
-// AsyncLocalStorage. The runtime carries the current map of stores across promises and timers. A map never changes.
+// AsyncLocalStorage. The runtime carries the current map of stores across promises and timers. Only disable changes a map.
 
 /** @typedef {Map<object, unknown> | null} Stores */
 /** @typedef {(this: unknown, ...args: unknown[]) => unknown} Callback */
@@ -20,7 +20,10 @@ function runWith(stores, callback, self, args) {
 /** @param {object} key @param {unknown} store */
 const storesWith = (key, store) => new Map(native.stores() ?? []).set(key, store);
 
+let lastAsyncID = 0;
+
 class AsyncResource {
+  #id = ++lastAsyncID;
   /** @type {Stores} */
   #stores = native.stores();
 
@@ -32,13 +35,15 @@ class AsyncResource {
 
   /** @param {Callback} callback @param {unknown} [self] */
   bind(callback, self) {
-    const stores = this.#stores;
+    const run = this.runInAsyncScope.bind(this);
     /** @type {Callback} */
-    const bound = function (...args) { return runWith(stores, callback, self ?? this, args); };
+    const bound = function (...args) { return run(callback, self ?? this, ...args); };
     return Object.defineProperty(bound, "length", { value: callback.length });
   }
 
   emitDestroy() { return this; }
+  asyncId() { return this.#id; }
+  triggerAsyncId() { return 0; }
 }
 
 class AsyncLocalStorage {
@@ -64,7 +69,15 @@ class AsyncLocalStorage {
   }
 
   /** @param {unknown} store @param {Callback} callback @param {unknown[]} args */
-  run(store, callback, ...args) { return runWith(storesWith(this.#key, store), callback, null, args); }
+  run(store, callback, ...args) {
+    const outer = native.stores(), previous = this.getStore(), inner = storesWith(this.#key, store);
+    native.setStores(inner);
+    try {
+      return Reflect.apply(callback, null, args);
+    } finally { // what the callback has entered in other instances stays
+      native.setStores(native.stores() === inner ? outer : storesWith(this.#key, previous));
+    }
+  }
 
   /** @param {Callback} callback @param {unknown[]} args */
   exit(callback, ...args) { return this.run(undefined, callback, ...args); }
@@ -72,11 +85,10 @@ class AsyncLocalStorage {
   /** @param {unknown} store */
   enterWith(store) { native.setStores(storesWith(this.#key, store)); }
 
-  disable() {
-    const stores = new Map(native.stores() ?? []);
-    stores.delete(this.#key);
-    native.setStores(stores);
-  }
+  /** Bundles with unenv get this class in place of one that has this method. */
+  enable() {}
+
+  disable() { native.stores()?.delete(this.#key); }
 }
 
 module.exports = { AsyncLocalStorage, AsyncResource };

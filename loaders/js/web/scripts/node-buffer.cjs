@@ -13,7 +13,7 @@ const native = require("native");
 const { Buffer } = require("./node-buffer.gen.js");
 
 const { from } = Buffer;
-const { copy, equals } = Buffer.prototype;
+const { copy, equals, fill } = Buffer.prototype;
 
 /** @type {Record<string, string | undefined>} */
 const encodings = Object.assign(Object.create(null), {
@@ -37,7 +37,7 @@ function encode(text, encoding) {
 const range = (bytes, start = 0, end = bytes.length) => new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start);
 
 /** @param {Uint8Array} bytes which the library accepts only as a Buffer */
-const asBuffer = (bytes) => bytes instanceof Uint8Array ? from(bytes.buffer, bytes.byteOffset, bytes.length) : bytes;
+const asBuffer = (bytes) => ArrayBuffer.isView(bytes) ? from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : bytes;
 
 /** @param {unknown} value @param {number} limit */
 const clamp = (value, limit) => Math.min(Math.max(Math.trunc(Number(value)) || 0, 0), limit);
@@ -115,6 +115,9 @@ const methods = {
 
   /** @param {string | number | Uint8Array} value @param {unknown} [offset] @param {unknown} [encoding] */
   lastIndexOf(value, offset, encoding) { return search(this, true, value, offset, encoding); },
+
+  /** @param {Uint8Array} value @param {number[]} rest */
+  fill(value, ...rest) { return Reflect.apply(fill, this, [asBuffer(value), ...rest]); },
 
   /** @param {Uint8Array} other */
   equals(other) { return equals.call(this, asBuffer(other)); },

@@ -44,18 +44,6 @@ LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
 OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN
 THE SOFTWARE.
 
-Copyright 2008 Fair Oaks Labs, Inc.
-
-Redistribution and use in source and binary forms, with or without modification, are permitted provided that the following conditions are met:
-
-1. Redistributions of source code must retain the above copyright notice, this list of conditions and the following disclaimer.
-
-2. Redistributions in binary form must reproduce the above copyright notice, this list of conditions and the following disclaimer in the documentation and/or other materials provided with the distribution.
-
-3. Neither the name of the copyright holder nor the names of its contributors may be used to endorse or promote products derived from this software without specific prior written permission.
-
-THIS SOFTWARE IS PROVIDED BY THE COPYRIGHT HOLDERS AND CONTRIBUTORS "AS IS" AND ANY EXPRESS OR IMPLIED WARRANTIES, INCLUDING, BUT NOT LIMITED TO, THE IMPLIED WARRANTIES OF MERCHANTABILITY AND FITNESS FOR A PARTICULAR PURPOSE ARE DISCLAIMED. IN NO EVENT SHALL THE COPYRIGHT HOLDER OR CONTRIBUTORS BE LIABLE FOR ANY DIRECT, INDIRECT, INCIDENTAL, SPECIAL, EXEMPLARY, OR CONSEQUENTIAL DAMAGES (INCLUDING, BUT NOT LIMITED TO, PROCUREMENT OF SUBSTITUTE GOODS OR SERVICES; LOSS OF USE, DATA, OR PROFITS; OR BUSINESS INTERRUPTION) HOWEVER CAUSED AND ON ANY THEORY OF LIABILITY, WHETHER IN CONTRACT, STRICT LIABILITY, OR TORT (INCLUDING NEGLIGENCE OR OTHERWISE) ARISING IN ANY WAY OUT OF THE USE OF THIS SOFTWARE, EVEN IF ADVISED OF THE POSSIBILITY OF SUCH DAMAGE.
-
 The MIT License (MIT)
 
 Copyright (c) 2014 Jameson Little
@@ -90,14 +78,7 @@ tmp))}return output.join("")}function fromByteArray(uint8){let tmp;const len=uin
 parts.push(encodeChunk(uint8,i,i+maxChunkLength>len2?len2:i+maxChunkLength))}if(extraBytes===1){tmp=uint8[len-1];parts.push(lookup[tmp>>2]+lookup[tmp<<4&63]+"==")}else if(extraBytes===2){tmp=(uint8[len-
 2]<<8)+uint8[len-1];parts.push(lookup[tmp>>10]+lookup[tmp>>4&63]+lookup[tmp<<2&63]+"=")}return parts.join("")}var lookup,revLookup,Arr,code;var init_base64=__esm({"unenv/dist/runtime/node/internal/buf\
 fer/base64.mjs"(){lookup=[];revLookup=[];Arr=typeof Uint8Array==="undefined"?Array:Uint8Array;code="ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";for(let i=0,len=code.length;i<len;++i){
-lookup[i]=code[i];revLookup[code.charCodeAt(i)]=i}revLookup["-".charCodeAt(0)]=62;revLookup["_".charCodeAt(0)]=63}});function read(buffer,offset,isLE,mLen,nBytes){let e,m;const eLen=nBytes*8-mLen-1;const eMax=(1<<eLen)-1;const eBias=eMax>>1;let nBits=-7;let i=isLE?nBytes-1:0;const d=isLE?-1:1;let s=buffer[offset+i];
-i+=d;e=s&(1<<-nBits)-1;s>>=-nBits;nBits+=eLen;while(nBits>0){e=e*256+buffer[offset+i];i+=d;nBits-=8}m=e&(1<<-nBits)-1;e>>=-nBits;nBits+=mLen;while(nBits>0){m=m*256+buffer[offset+i];i+=d;nBits-=8}if(e===
-0){e=1-eBias}else if(e===eMax){return m?Number.NaN:(s?-1:1)*Number.POSITIVE_INFINITY}else{m=m+Math.pow(2,mLen);e=e-eBias}return(s?-1:1)*m*Math.pow(2,e-mLen)}function write(buffer,value,offset,isLE,mLen,nBytes){
-let e,m,c;let eLen=nBytes*8-mLen-1;const eMax=(1<<eLen)-1;const eBias=eMax>>1;const rt=mLen===23?Math.pow(2,-24)-Math.pow(2,-77):0;let i=isLE?0:nBytes-1;const d=isLE?1:-1;const s=value<0||value===0&&1/
-value<0?1:0;value=Math.abs(value);if(Number.isNaN(value)||value===Number.POSITIVE_INFINITY){m=Number.isNaN(value)?1:0;e=eMax}else{e=Math.floor(Math.log2(value));if(value*(c=Math.pow(2,-e))<1){e--;c*=2}
-value+=e+eBias>=1?rt/c:rt*Math.pow(2,1-eBias);if(value*c>=2){e++;c/=2}if(e+eBias>=eMax){m=0;e=eMax}else if(e+eBias>=1){m=(value*c-1)*Math.pow(2,mLen);e=e+eBias}else{m=value*Math.pow(2,eBias-1)*Math.pow(
-2,mLen);e=0}}while(mLen>=8){buffer[offset+i]=m&255;i+=d;m/=256;mLen-=8}e=e<<mLen|m;eLen+=mLen;while(eLen>0){buffer[offset+i]=e&255;i+=d;e/=256;eLen-=8}buffer[offset+i-d]|=s*128}var init_ieee754=__esm(
-{"unenv/dist/runtime/node/internal/buffer/ieee754.mjs"(){}});var buffer_exports={};__export(buffer_exports,{Buffer:()=>Buffer2,INSPECT_MAX_BYTES:()=>INSPECT_MAX_BYTES,SlowBuffer:()=>SlowBuffer,kMaxLength:()=>kMaxLength});function typedArraySupport(){try{const arr=new Uint8Array(
+lookup[i]=code[i];revLookup[code.charCodeAt(i)]=i}revLookup["-".charCodeAt(0)]=62;revLookup["_".charCodeAt(0)]=63}});var buffer_exports={};__export(buffer_exports,{Buffer:()=>Buffer2,INSPECT_MAX_BYTES:()=>INSPECT_MAX_BYTES,SlowBuffer:()=>SlowBuffer,kMaxLength:()=>kMaxLength});function typedArraySupport(){try{const arr=new Uint8Array(
 1);const proto={foo:function(){return 42}};Object.setPrototypeOf(proto,Uint8Array.prototype);Object.setPrototypeOf(arr,proto);return arr.foo()===42}catch{return false}}function createBuffer(length){if(length>
 K_MAX_LENGTH){throw new RangeError('The value "'+length+'" is invalid for option "size"')}const buf=new Uint8Array(length);Object.setPrototypeOf(buf,Buffer2.prototype);return buf}function Buffer2(arg,encodingOrOffset,length){
 if(typeof arg==="number"){if(typeof encodingOrOffset==="string"){throw new TypeError('The "string" argument must be of type string. Received type number')}return allocUnsafe(arg)}return from(arg,encodingOrOffset,
@@ -134,9 +115,9 @@ from(val,encoding)}if(Buffer2.isBuffer(val)){if(val.length===0){return-1}return 
 indexOf==="function"){return dir?Uint8Array.prototype.indexOf.call(buffer,val,byteOffset):Uint8Array.prototype.lastIndexOf.call(buffer,val,byteOffset)}return arrayIndexOf(buffer,[val],byteOffset,encoding,
 dir)}throw new TypeError("val must be string, number or Buffer")}function arrayIndexOf(arr,val,byteOffset,encoding,dir){let indexSize=1;let arrLength=arr.length;let valLength=val.length;if(encoding!==
 void 0){encoding=String(encoding).toLowerCase();if(encoding==="ucs2"||encoding==="ucs-2"||encoding==="utf16le"||encoding==="utf-16le"){if(arr.length<2||val.length<2){return-1}indexSize=2;arrLength/=2;
-valLength/=2;byteOffset/=2}}function read2(buf,i2){return indexSize===1?buf[i2]:buf.readUInt16BE(i2*indexSize)}let i;if(dir){let foundIndex=-1;for(i=byteOffset;i<arrLength;i++){if(read2(arr,i)===read2(
-val,foundIndex===-1?0:i-foundIndex)){if(foundIndex===-1){foundIndex=i}if(i-foundIndex+1===valLength){return foundIndex*indexSize}}else{if(foundIndex!==-1){i-=i-foundIndex}foundIndex=-1}}}else{if(byteOffset+
-valLength>arrLength){byteOffset=arrLength-valLength}for(i=byteOffset;i>=0;i--){let found=true;for(let j=0;j<valLength;j++){if(read2(arr,i+j)!==read2(val,j)){found=false;break}}if(found){return i}}}return-1}
+valLength/=2;byteOffset/=2}}function read(buf,i2){return indexSize===1?buf[i2]:buf.readUInt16BE(i2*indexSize)}let i;if(dir){let foundIndex=-1;for(i=byteOffset;i<arrLength;i++){if(read(arr,i)===read(val,
+foundIndex===-1?0:i-foundIndex)){if(foundIndex===-1){foundIndex=i}if(i-foundIndex+1===valLength){return foundIndex*indexSize}}else{if(foundIndex!==-1){i-=i-foundIndex}foundIndex=-1}}}else{if(byteOffset+
+valLength>arrLength){byteOffset=arrLength-valLength}for(i=byteOffset;i>=0;i--){let found=true;for(let j=0;j<valLength;j++){if(read(arr,i+j)!==read(val,j)){found=false;break}}if(found){return i}}}return-1}
 function hexWrite(buf,string,offset,length){offset=Number(offset)||0;const remaining=buf.length-offset;if(length){length=Number(length);if(length>remaining){length=remaining}}else{length=remaining}const strLen=string.
 length;if(length>strLen/2){length=strLen/2}let i;for(i=0;i<length;++i){const parsed=Number.parseInt(string.slice(i*2,i*2+2),16);if(numberIsNaN(parsed)){return i}buf[offset+i]=parsed}return i}function utf8Write(buf,string,offset,length){
 return blitBuffer(utf8ToBytes(string,buf.length-offset),buf,offset,length)}function asciiWrite(buf,string,offset,length){return blitBuffer(asciiToBytes(string),buf,offset,length)}function base64Write(buf,string,offset,length){
@@ -160,14 +141,14 @@ checkIntBI(value,min,max,buf,offset,7);let lo=Number(value&BigInt(4294967295));b
 min,max,buf,offset,7);let lo=Number(value&BigInt(4294967295));buf[offset+7]=lo;lo=lo>>8;buf[offset+6]=lo;lo=lo>>8;buf[offset+5]=lo;lo=lo>>8;buf[offset+4]=lo;let hi=Number(value>>BigInt(32)&BigInt(4294967295));
 buf[offset+3]=hi;hi=hi>>8;buf[offset+2]=hi;hi=hi>>8;buf[offset+1]=hi;hi=hi>>8;buf[offset]=hi;return offset+8}function checkIEEE754(buf,value,offset,ext,max,min){if(offset+ext>buf.length){throw new RangeError(
 "Index out of range")}if(offset<0){throw new RangeError("Index out of range")}}function writeFloat(buf,value,offset,littleEndian,noAssert){value=+value;offset=offset>>>0;if(!noAssert){checkIEEE754(buf,
-value,offset,4,34028234663852886e22,-34028234663852886e22)}write(buf,value,offset,littleEndian,23,4);return offset+4}function writeDouble(buf,value,offset,littleEndian,noAssert){value=+value;offset=offset>>>
-0;if(!noAssert){checkIEEE754(buf,value,offset,8,17976931348623157e292,-17976931348623157e292)}write(buf,value,offset,littleEndian,52,8);return offset+8}function E(sym,getMessage,Base){errors[sym]=class NodeError extends Base{constructor(){
-super();Object.defineProperty(this,"message",{value:Reflect.apply(getMessage,this,arguments),writable:true,configurable:true});this.name=`${this.name} [${sym}]`;this.stack;delete this.name}get code(){
-return sym}set code(value){Object.defineProperty(this,"code",{configurable:true,enumerable:true,value,writable:true})}toString(){return`${this.name} [${sym}]: ${this.message}`}}}function addNumericalSeparator(val){
-let res="";let i=val.length;const start=val[0]==="-"?1:0;for(;i>=start+4;i-=3){res=`_${val.slice(i-3,i)}${res}`}return`${val.slice(0,i)}${res}`}function checkBounds(buf,offset,byteLength2){validateNumber(
-offset,"offset");if(buf[offset]===void 0||buf[offset+byteLength2]===void 0){boundsError(offset,buf.length-(byteLength2+1))}}function checkIntBI(value,min,max,buf,offset,byteLength2){if(value>max||value<
-min){const n=typeof min==="bigint"?"n":"";let range;if(byteLength2>3){range=min===0||min===BigInt(0)?`>= 0${n} and < 2${n} ** ${(byteLength2+1)*8}${n}`:`>= -(2${n} ** ${(byteLength2+1)*8-1}${n}) and <\
- 2 ** ${(byteLength2+1)*8-1}${n}`}else{range=`>= ${min}${n} and <= ${max}${n}`}throw new errors.ERR_OUT_OF_RANGE("value",range,value)}checkBounds(buf,offset,byteLength2)}function validateNumber(value,name){
+value,offset,4,34028234663852886e22,-34028234663852886e22)}ieee754.write(buf,value,offset,littleEndian,23,4);return offset+4}function writeDouble(buf,value,offset,littleEndian,noAssert){value=+value;offset=
+offset>>>0;if(!noAssert){checkIEEE754(buf,value,offset,8,17976931348623157e292,-17976931348623157e292)}ieee754.write(buf,value,offset,littleEndian,52,8);return offset+8}function E(sym,getMessage,Base){
+errors[sym]=class NodeError extends Base{constructor(){super();Object.defineProperty(this,"message",{value:Reflect.apply(getMessage,this,arguments),writable:true,configurable:true});this.name=`${this.
+name} [${sym}]`;this.stack;delete this.name}get code(){return sym}set code(value){Object.defineProperty(this,"code",{configurable:true,enumerable:true,value,writable:true})}toString(){return`${this.name}\
+ [${sym}]: ${this.message}`}}}function addNumericalSeparator(val){let res="";let i=val.length;const start=val[0]==="-"?1:0;for(;i>=start+4;i-=3){res=`_${val.slice(i-3,i)}${res}`}return`${val.slice(0,i)}${res}`}
+function checkBounds(buf,offset,byteLength2){validateNumber(offset,"offset");if(buf[offset]===void 0||buf[offset+byteLength2]===void 0){boundsError(offset,buf.length-(byteLength2+1))}}function checkIntBI(value,min,max,buf,offset,byteLength2){
+if(value>max||value<min){const n=typeof min==="bigint"?"n":"";let range;if(byteLength2>3){range=min===0||min===BigInt(0)?`>= 0${n} and < 2${n} ** ${(byteLength2+1)*8}${n}`:`>= -(2${n} ** ${(byteLength2+
+1)*8-1}${n}) and < 2 ** ${(byteLength2+1)*8-1}${n}`}else{range=`>= ${min}${n} and <= ${max}${n}`}throw new errors.ERR_OUT_OF_RANGE("value",range,value)}checkBounds(buf,offset,byteLength2)}function validateNumber(value,name){
 if(typeof value!=="number"){throw new errors.ERR_INVALID_ARG_TYPE(name,"number",value)}}function boundsError(value,length,type){if(Math.floor(value)!==value){validateNumber(value,type);throw new errors.
 ERR_OUT_OF_RANGE(type||"offset","an integer",value)}if(length<0){throw new errors.ERR_BUFFER_OUT_OF_BOUNDS}throw new errors.ERR_OUT_OF_RANGE(type||"offset",`>= ${type?1:0} and <= ${length}`,value)}function base64clean(str){
 str=str.split("=")[0];str=str.trim().replace(INVALID_BASE64_RE,"");if(str.length<2){return""}while(str.length%4!==0){str=str+"="}return str}function utf8ToBytes(string,units){units=units||Number.POSITIVE_INFINITY;
@@ -180,24 +161,24 @@ codePoint>>12|224,codePoint>>6&63|128,codePoint&63|128)}else if(codePoint<111411
 let c,hi,lo;const byteArray=[];for(let i=0;i<str.length;++i){if((units-=2)<0){break}c=str.charCodeAt(i);hi=c>>8;lo=c%256;byteArray.push(lo,hi)}return byteArray}function base64ToBytes(str){return toByteArray(
 base64clean(str))}function blitBuffer(src,dst,offset,length){let i;for(i=0;i<length;++i){if(i+offset>=dst.length||i>=src.length){break}dst[i+offset]=src[i]}return i}function isInstance(obj,type){return obj instanceof
 type||obj!=null&&obj.constructor!=null&&obj.constructor.name!=null&&obj.constructor.name===type.name}function numberIsNaN(obj){return obj!==obj}function defineBigIntMethod(fn){return typeof BigInt==="\
-undefined"?BufferBigIntNotDefined:fn}function BufferBigIntNotDefined(){throw new Error("BigInt not supported")}var customInspectSymbol,INSPECT_MAX_BYTES,K_MAX_LENGTH,kMaxLength,MAX_ARGUMENTS_LENGTH,errors,
-INVALID_BASE64_RE,hexSliceLookupTable;var init_buffer=__esm({"unenv/dist/runtime/node/internal/buffer/buffer.mjs"(){init_base64();init_ieee754();customInspectSymbol=typeof Symbol==="function"&&typeof Symbol["\
-for"]==="function"?Symbol["for"]("nodejs.util.inspect.custom"):null;INSPECT_MAX_BYTES=50;K_MAX_LENGTH=2147483647;kMaxLength=K_MAX_LENGTH;Buffer2.TYPED_ARRAY_SUPPORT=typedArraySupport();if(!Buffer2.TYPED_ARRAY_SUPPORT&&
-typeof console!=="undefined"&&typeof console.error==="function"){console.error("This environment lacks typed array (Uint8Array) support which is required by `buffer` v5.x. Use `buffer` v4.x if you req\
-uire old browser support.")}Object.defineProperty(Buffer2.prototype,"parent",{enumerable:true,get:function(){if(!Buffer2.isBuffer(this)){return}return this.buffer}});Object.defineProperty(Buffer2.prototype,
-"offset",{enumerable:true,get:function(){if(!Buffer2.isBuffer(this)){return}return this.byteOffset}});Buffer2.poolSize=8192;Buffer2.from=function(value,encodingOrOffset,length){return from(value,encodingOrOffset,
-length)};Object.setPrototypeOf(Buffer2.prototype,Uint8Array.prototype);Object.setPrototypeOf(Buffer2,Uint8Array);Buffer2.alloc=function(size,fill2,encoding){return alloc(size,fill2,encoding)};Buffer2.
-allocUnsafe=function(size){return allocUnsafe(size)};Buffer2.allocUnsafeSlow=function(size){return allocUnsafe(size)};Buffer2.isBuffer=function isBuffer(b){return b!=null&&b._isBuffer===true&&b!==Buffer2.
-prototype};Buffer2.compare=function compare(a,b){if(isInstance(a,Uint8Array)){a=Buffer2.from(a,a.offset,a.byteLength)}if(isInstance(b,Uint8Array)){b=Buffer2.from(b,b.offset,b.byteLength)}if(!Buffer2.isBuffer(
-a)||!Buffer2.isBuffer(b)){throw new TypeError('The "buf1", "buf2" arguments must be one of type Buffer or Uint8Array')}if(a===b){return 0}let x=a.length;let y=b.length;for(let i=0,len=Math.min(x,y);i<
-len;++i){if(a[i]!==b[i]){x=a[i];y=b[i];break}}if(x<y){return-1}if(y<x){return 1}return 0};Buffer2.isEncoding=function isEncoding(encoding){switch(String(encoding).toLowerCase()){case"hex":case"utf8":case"\
-utf-8":case"ascii":case"latin1":case"binary":case"base64":case"ucs2":case"ucs-2":case"utf16le":case"utf-16le":return true;default:return false}};Buffer2.concat=function concat(list,length){if(!Array.isArray(
-list)){throw new TypeError('"list" argument must be an Array of Buffers')}if(list.length===0){return Buffer2.alloc(0)}let i;if(length===void 0){length=0;for(i=0;i<list.length;++i){length+=list[i].length}}
-const buffer=Buffer2.allocUnsafe(length);let pos=0;for(i=0;i<list.length;++i){let buf=list[i];if(isInstance(buf,Uint8Array)){if(pos+buf.length>buffer.length){if(!Buffer2.isBuffer(buf)){buf=Buffer2.from(
-buf.buffer,buf.byteOffset,buf.byteLength)}buf.copy(buffer,pos)}else{Uint8Array.prototype.set.call(buffer,buf,pos)}}else if(Buffer2.isBuffer(buf)){buf.copy(buffer,pos)}else{throw new TypeError('"list" \
-argument must be an Array of Buffers')}pos+=buf.length}return buffer};Buffer2.byteLength=byteLength;Buffer2.prototype._isBuffer=true;Buffer2.prototype.swap16=function swap16(){const len=this.length;if(len%
-2!==0){throw new RangeError("Buffer size must be a multiple of 16-bits")}for(let i=0;i<len;i+=2){swap(this,i,i+1)}return this};Buffer2.prototype.swap32=function swap32(){const len=this.length;if(len%4!==
-0){throw new RangeError("Buffer size must be a multiple of 32-bits")}for(let i=0;i<len;i+=4){swap(this,i,i+3);swap(this,i+1,i+2)}return this};Buffer2.prototype.swap64=function swap64(){const len=this.
+undefined"?BufferBigIntNotDefined:fn}function BufferBigIntNotDefined(){throw new Error("BigInt not supported")}var ieee754,customInspectSymbol,INSPECT_MAX_BYTES,K_MAX_LENGTH,kMaxLength,MAX_ARGUMENTS_LENGTH,
+errors,INVALID_BASE64_RE,hexSliceLookupTable;var init_buffer=__esm({"unenv/dist/runtime/node/internal/buffer/buffer.mjs"(){init_base64();ieee754=require("./node-floats.cjs");customInspectSymbol=typeof Symbol===
+"function"&&typeof Symbol["for"]==="function"?Symbol["for"]("nodejs.util.inspect.custom"):null;INSPECT_MAX_BYTES=50;K_MAX_LENGTH=2147483647;kMaxLength=K_MAX_LENGTH;Buffer2.TYPED_ARRAY_SUPPORT=typedArraySupport();
+if(!Buffer2.TYPED_ARRAY_SUPPORT&&typeof console!=="undefined"&&typeof console.error==="function"){console.error("This environment lacks typed array (Uint8Array) support which is required by `buffer` v\
+5.x. Use `buffer` v4.x if you require old browser support.")}Object.defineProperty(Buffer2.prototype,"parent",{enumerable:true,get:function(){if(!Buffer2.isBuffer(this)){return}return this.buffer}});Object.
+defineProperty(Buffer2.prototype,"offset",{enumerable:true,get:function(){if(!Buffer2.isBuffer(this)){return}return this.byteOffset}});Buffer2.poolSize=8192;Buffer2.from=function(value,encodingOrOffset,length){
+return from(value,encodingOrOffset,length)};Object.setPrototypeOf(Buffer2.prototype,Uint8Array.prototype);Object.setPrototypeOf(Buffer2,Uint8Array);Buffer2.alloc=function(size,fill2,encoding){return alloc(
+size,fill2,encoding)};Buffer2.allocUnsafe=function(size){return allocUnsafe(size)};Buffer2.allocUnsafeSlow=function(size){return allocUnsafe(size)};Buffer2.isBuffer=function isBuffer(b){return b!=null&&
+b._isBuffer===true&&b!==Buffer2.prototype};Buffer2.compare=function compare(a,b){if(isInstance(a,Uint8Array)){a=Buffer2.from(a,a.offset,a.byteLength)}if(isInstance(b,Uint8Array)){b=Buffer2.from(b,b.offset,
+b.byteLength)}if(!Buffer2.isBuffer(a)||!Buffer2.isBuffer(b)){throw new TypeError('The "buf1", "buf2" arguments must be one of type Buffer or Uint8Array')}if(a===b){return 0}let x=a.length;let y=b.length;
+for(let i=0,len=Math.min(x,y);i<len;++i){if(a[i]!==b[i]){x=a[i];y=b[i];break}}if(x<y){return-1}if(y<x){return 1}return 0};Buffer2.isEncoding=function isEncoding(encoding){switch(String(encoding).toLowerCase()){case"\
+hex":case"utf8":case"utf-8":case"ascii":case"latin1":case"binary":case"base64":case"ucs2":case"ucs-2":case"utf16le":case"utf-16le":return true;default:return false}};Buffer2.concat=function concat(list,length){
+if(!Array.isArray(list)){throw new TypeError('"list" argument must be an Array of Buffers')}if(list.length===0){return Buffer2.alloc(0)}let i;if(length===void 0){length=0;for(i=0;i<list.length;++i){length+=
+list[i].length}}const buffer=Buffer2.allocUnsafe(length);let pos=0;for(i=0;i<list.length;++i){let buf=list[i];if(isInstance(buf,Uint8Array)){if(pos+buf.length>buffer.length){if(!Buffer2.isBuffer(buf)){
+buf=Buffer2.from(buf.buffer,buf.byteOffset,buf.byteLength)}buf.copy(buffer,pos)}else{Uint8Array.prototype.set.call(buffer,buf,pos)}}else if(Buffer2.isBuffer(buf)){buf.copy(buffer,pos)}else{throw new TypeError(
+'"list" argument must be an Array of Buffers')}pos+=buf.length}return buffer};Buffer2.byteLength=byteLength;Buffer2.prototype._isBuffer=true;Buffer2.prototype.swap16=function swap16(){const len=this.length;
+if(len%2!==0){throw new RangeError("Buffer size must be a multiple of 16-bits")}for(let i=0;i<len;i+=2){swap(this,i,i+1)}return this};Buffer2.prototype.swap32=function swap32(){const len=this.length;if(len%
+4!==0){throw new RangeError("Buffer size must be a multiple of 32-bits")}for(let i=0;i<len;i+=4){swap(this,i,i+3);swap(this,i+1,i+2)}return this};Buffer2.prototype.swap64=function swap64(){const len=this.
 length;if(len%8!==0){throw new RangeError("Buffer size must be a multiple of 64-bits")}for(let i=0;i<len;i+=8){swap(this,i,i+7);swap(this,i+1,i+6);swap(this,i+2,i+5);swap(this,i+3,i+4)}return this};Buffer2.
 prototype.toString=function toString(){const length=this.length;if(length===0){return""}if(arguments.length===0){return utf8Slice(this,0,length)}return Reflect.apply(slowToString,this,arguments)};Buffer2.
 prototype.toLocaleString=Buffer2.prototype.toString;Buffer2.prototype.equals=function equals(b){if(!Buffer2.isBuffer(b)){throw new TypeError("Argument must be a Buffer")}if(this===b){return true}return Buffer2.
@@ -209,7 +190,7 @@ thisStart<0||thisEnd>this.length){throw new RangeError("out of range index")}if(
 0;thisEnd>>>=0;if(this===target){return 0}let x=thisEnd-thisStart;let y=end-start;const len=Math.min(x,y);const thisCopy=this.slice(thisStart,thisEnd);const targetCopy=target.slice(start,end);for(let i=0;i<
 len;++i){if(thisCopy[i]!==targetCopy[i]){x=thisCopy[i];y=targetCopy[i];break}}if(x<y){return-1}if(y<x){return 1}return 0};Buffer2.prototype.includes=function includes(val,byteOffset,encoding){return this.
 indexOf(val,byteOffset,encoding)!==-1};Buffer2.prototype.indexOf=function indexOf(val,byteOffset,encoding){return bidirectionalIndexOf(this,val,byteOffset,encoding,true)};Buffer2.prototype.lastIndexOf=
-function lastIndexOf(val,byteOffset,encoding){return bidirectionalIndexOf(this,val,byteOffset,encoding,false)};Buffer2.prototype.write=function write2(string,offset,length,encoding){if(offset===void 0){
+function lastIndexOf(val,byteOffset,encoding){return bidirectionalIndexOf(this,val,byteOffset,encoding,false)};Buffer2.prototype.write=function write(string,offset,length,encoding){if(offset===void 0){
 encoding="utf8";length=this.length;offset=0}else if(length===void 0&&typeof offset==="string"){encoding=offset;length=this.length;offset=0}else if(Number.isFinite(offset)){offset=offset>>>0;if(Number.
 isFinite(length)){length=length>>>0;if(encoding===void 0){encoding="utf8"}}else{encoding=length;length=void 0}}else{throw new TypeError("Buffer.write(string, encoding, offset[, length]) is no longer s\
 upported")}const remaining=this.length-offset;if(length===void 0||length>remaining){length=remaining}if(string.length>0&&(length<0||offset<0)||offset>this.length){throw new RangeError("Attempt to writ\
@@ -244,17 +225,17 @@ const last=this[offset+7];if(first===void 0||last===void 0){boundsError(offset,t
 BigInt(first+this[++offset]*2**8+this[++offset]*2**16+this[++offset]*2**24)});Buffer2.prototype.readBigInt64BE=defineBigIntMethod(function readBigInt64BE(offset){offset=offset>>>0;validateNumber(offset,
 "offset");const first=this[offset];const last=this[offset+7];if(first===void 0||last===void 0){boundsError(offset,this.length-8)}const val=(first<<24)+this[++offset]*2**16+this[++offset]*2**8+this[++offset];
 return(BigInt(val)<<BigInt(32))+BigInt(this[++offset]*2**24+this[++offset]*2**16+this[++offset]*2**8+last)});Buffer2.prototype.readFloatLE=function readFloatLE(offset,noAssert){offset=offset>>>0;if(!noAssert){
-checkOffset(offset,4,this.length)}return read(this,offset,true,23,4)};Buffer2.prototype.readFloatBE=function readFloatBE(offset,noAssert){offset=offset>>>0;if(!noAssert){checkOffset(offset,4,this.length)}
-return read(this,offset,false,23,4)};Buffer2.prototype.readDoubleLE=function readDoubleLE(offset,noAssert){offset=offset>>>0;if(!noAssert){checkOffset(offset,8,this.length)}return read(this,offset,true,
-52,8)};Buffer2.prototype.readDoubleBE=function readDoubleBE(offset,noAssert){offset=offset>>>0;if(!noAssert){checkOffset(offset,8,this.length)}return read(this,offset,false,52,8)};Buffer2.prototype.writeUintLE=
-Buffer2.prototype.writeUIntLE=function writeUIntLE(value,offset,byteLength2,noAssert){value=+value;offset=offset>>>0;byteLength2=byteLength2>>>0;if(!noAssert){const maxBytes=Math.pow(2,8*byteLength2)-
-1;checkInt(this,value,offset,byteLength2,maxBytes,0)}let mul=1;let i=0;this[offset]=value&255;while(++i<byteLength2&&(mul*=256)){this[offset+i]=value/mul&255}return offset+byteLength2};Buffer2.prototype.
-writeUintBE=Buffer2.prototype.writeUIntBE=function writeUIntBE(value,offset,byteLength2,noAssert){value=+value;offset=offset>>>0;byteLength2=byteLength2>>>0;if(!noAssert){const maxBytes=Math.pow(2,8*byteLength2)-
-1;checkInt(this,value,offset,byteLength2,maxBytes,0)}let i=byteLength2-1;let mul=1;this[offset+i]=value&255;while(--i>=0&&(mul*=256)){this[offset+i]=value/mul&255}return offset+byteLength2};Buffer2.prototype.
-writeUint8=Buffer2.prototype.writeUInt8=function writeUInt8(value,offset,noAssert){value=+value;offset=offset>>>0;if(!noAssert){checkInt(this,value,offset,1,255,0)}this[offset]=value&255;return offset+
-1};Buffer2.prototype.writeUint16LE=Buffer2.prototype.writeUInt16LE=function writeUInt16LE(value,offset,noAssert){value=+value;offset=offset>>>0;if(!noAssert){checkInt(this,value,offset,2,65535,0)}this[offset]=
-value&255;this[offset+1]=value>>>8;return offset+2};Buffer2.prototype.writeUint16BE=Buffer2.prototype.writeUInt16BE=function writeUInt16BE(value,offset,noAssert){value=+value;offset=offset>>>0;if(!noAssert){
-checkInt(this,value,offset,2,65535,0)}this[offset]=value>>>8;this[offset+1]=value&255;return offset+2};Buffer2.prototype.writeUint32LE=Buffer2.prototype.writeUInt32LE=function writeUInt32LE(value,offset,noAssert){
+checkOffset(offset,4,this.length)}return ieee754.read(this,offset,true,23,4)};Buffer2.prototype.readFloatBE=function readFloatBE(offset,noAssert){offset=offset>>>0;if(!noAssert){checkOffset(offset,4,this.
+length)}return ieee754.read(this,offset,false,23,4)};Buffer2.prototype.readDoubleLE=function readDoubleLE(offset,noAssert){offset=offset>>>0;if(!noAssert){checkOffset(offset,8,this.length)}return ieee754.
+read(this,offset,true,52,8)};Buffer2.prototype.readDoubleBE=function readDoubleBE(offset,noAssert){offset=offset>>>0;if(!noAssert){checkOffset(offset,8,this.length)}return ieee754.read(this,offset,false,
+52,8)};Buffer2.prototype.writeUintLE=Buffer2.prototype.writeUIntLE=function writeUIntLE(value,offset,byteLength2,noAssert){value=+value;offset=offset>>>0;byteLength2=byteLength2>>>0;if(!noAssert){const maxBytes=Math.
+pow(2,8*byteLength2)-1;checkInt(this,value,offset,byteLength2,maxBytes,0)}let mul=1;let i=0;this[offset]=value&255;while(++i<byteLength2&&(mul*=256)){this[offset+i]=value/mul&255}return offset+byteLength2};
+Buffer2.prototype.writeUintBE=Buffer2.prototype.writeUIntBE=function writeUIntBE(value,offset,byteLength2,noAssert){value=+value;offset=offset>>>0;byteLength2=byteLength2>>>0;if(!noAssert){const maxBytes=Math.
+pow(2,8*byteLength2)-1;checkInt(this,value,offset,byteLength2,maxBytes,0)}let i=byteLength2-1;let mul=1;this[offset+i]=value&255;while(--i>=0&&(mul*=256)){this[offset+i]=value/mul&255}return offset+byteLength2};
+Buffer2.prototype.writeUint8=Buffer2.prototype.writeUInt8=function writeUInt8(value,offset,noAssert){value=+value;offset=offset>>>0;if(!noAssert){checkInt(this,value,offset,1,255,0)}this[offset]=value&
+255;return offset+1};Buffer2.prototype.writeUint16LE=Buffer2.prototype.writeUInt16LE=function writeUInt16LE(value,offset,noAssert){value=+value;offset=offset>>>0;if(!noAssert){checkInt(this,value,offset,
+2,65535,0)}this[offset]=value&255;this[offset+1]=value>>>8;return offset+2};Buffer2.prototype.writeUint16BE=Buffer2.prototype.writeUInt16BE=function writeUInt16BE(value,offset,noAssert){value=+value;offset=
+offset>>>0;if(!noAssert){checkInt(this,value,offset,2,65535,0)}this[offset]=value>>>8;this[offset+1]=value&255;return offset+2};Buffer2.prototype.writeUint32LE=Buffer2.prototype.writeUInt32LE=function writeUInt32LE(value,offset,noAssert){
 value=+value;offset=offset>>>0;if(!noAssert){checkInt(this,value,offset,4,4294967295,0)}this[offset+3]=value>>>24;this[offset+2]=value>>>16;this[offset+1]=value>>>8;this[offset]=value&255;return offset+
 4};Buffer2.prototype.writeUint32BE=Buffer2.prototype.writeUInt32BE=function writeUInt32BE(value,offset,noAssert){value=+value;offset=offset>>>0;if(!noAssert){checkInt(this,value,offset,4,4294967295,0)}
 this[offset]=value>>>24;this[offset+1]=value>>>16;this[offset+2]=value>>>8;this[offset+3]=value&255;return offset+4};Buffer2.prototype.writeBigUInt64LE=defineBigIntMethod(function writeBigUInt64LE(value,offset=0){

@@ -68,7 +68,8 @@ class Hash {
 
 /** @param {string | null | undefined} algorithm @param {unknown} key @returns {Scheme} */
 function schemeOf(algorithm, key) {
-  const { padding = pkcs1Padding, saltLength = saltAuto, dsaEncoding = "der" } = Object(key);
+  const { padding = pkcs1Padding, saltLength = saltAuto, dsaEncoding = "der", context } = Object(key);
+  if (context?.byteLength > 0) throw new RangeError("node:crypto: the option context is not supported");
   if (padding !== pkcs1Padding && padding !== pssPadding) throw new RangeError(`node:crypto: the padding ${padding} is not supported`);
   if (dsaEncoding !== "der" && dsaEncoding !== "ieee-p1363") throw new TypeError(`node:crypto: unknown dsaEncoding ${dsaEncoding}`);
   const hash = algorithm ?? "";

@@ -17,4 +17,12 @@ for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(Lib
   if (!Object.hasOwn(EventEmitter, name) && name !== "init") Object.defineProperty(EventEmitter, name, member);
 }
 
+for (const name of ["getEventListeners", "getMaxListeners"]) {
+  /** @param {object} emitter @param {unknown[]} args */
+  const value = (emitter, ...args) => "listeners" in emitter
+    ? Reflect.get(Library, name)(emitter, ...args)
+    : require("./node-unsupported.cjs").unsupported(`events.${name} for an EventTarget`)();
+  Object.defineProperty(EventEmitter, name, { value });
+}
+
 module.exports = Object.defineProperty(EventEmitter, "EventEmitter", { value: EventEmitter, enumerable: true });

@@ -3,7 +3,7 @@
 /**
  * @typedef {{name: string, modulusLength?: number, publicExponent?: Uint8Array, namedCurve?: string}} Algorithm
  * @typedef {{type: string, handle?: unknown, algorithm?: Algorithm, secret?: Uint8Array}} KeyState
- * @typedef {{key?: unknown, format?: string, type?: string, encoding?: string, cipher?: string}} KeyOptions
+ * @typedef {{key?: unknown, format?: string, type?: string, encoding?: string, cipher?: string, passphrase?: unknown}} KeyOptions
  */
 
 /**
@@ -22,7 +22,11 @@ const { unsupported } = require("./node-unsupported.cjs");
 const curves = { "P-256": "prime256v1", "P-384": "secp384r1", "P-521": "secp521r1" };
 
 /** @param {unknown} data @param {string} [encoding] */
-const toBytes = (data, encoding) => typeof data === "string" ? Buffer.from(data, encoding) : view(data, "node:crypto");
+function toBytes(data, encoding) {
+  if (typeof data !== "string") return view(data, "node:crypto");
+  if (encoding === "hex" && data.length % 2 === 1) throw new TypeError("node:crypto: hex text must have an even length");
+  return Buffer.from(data, encoding);
+}
 
 /** @param {object} jwk @returns {object} its key material */
 const withoutUsage = (jwk) => Object.fromEntries(Object.entries(jwk).filter(([name]) => !["alg", "use", "key_ops", "ext"].includes(name)));
@@ -59,10 +63,10 @@ class KeyObject {
   }
 
   /** @param {KeyOptions} options */
-  export({ format, type, cipher } = {}) {
+  export({ format, type, cipher, passphrase } = {}) {
     const { secret, handle } = this.#state;
     if (secret) return format === "jwk" ? { kty: "oct", k: Buffer.from(secret).toString("base64url") } : Buffer.from(secret);
-    if (cipher) unsupported("the option cipher of KeyObject.export")();
+    if (cipher || passphrase) unsupported("encryption in KeyObject.export")();
     const data = Buffer.from(native.marshal(handle, `${format}`, `${type}`));
     return format === "jwk" ? withoutUsage(JSON.parse(data.toString())) : format === "pem" ? data.toString() : data;
   }

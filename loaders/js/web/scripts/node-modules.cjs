@@ -18,6 +18,10 @@ function Agent() {}
 /** @param {string} name of a channel, which never has subscribers */
 const channel = (name) => ({ name, hasSubscribers: false, publish() {} });
 
+/** @param {() => unknown} traced @param {unknown} _context @param {unknown} self @param {unknown[]} args */
+const trace = (traced, _context, self, ...args) => Reflect.apply(traced, self, args);
+const tracingChannel = () => ({ hasSubscribers: false, traceSync: trace, tracePromise: trace });
+
 /** @type {Record<string, (() => object) | undefined>} */
 const implementations = {
   assert: () => Object.assign(require("./node-assert.cjs").assert, { strict: load("assert/strict") }),
@@ -25,7 +29,7 @@ const implementations = {
   async_hooks: () => ({ ...require("./node-async.cjs") }),
   buffer: () => ({ ...pick(require("./node-buffer.cjs"), "Buffer kMaxLength"), ...pick(globalThis, "Blob File atob btoa") }),
   crypto: () => require("./node-crypto.cjs"),
-  diagnostics_channel: () => ({ channel, hasSubscribers: () => false, tracingChannel: () => ({ hasSubscribers: false }) }),
+  diagnostics_channel: () => ({ channel, hasSubscribers: () => false, tracingChannel }),
   events: () => require("./node-events.cjs"),
   fs: () => ({ existsSync: () => false }),
   http: () => ({ Agent }),
@@ -38,7 +42,7 @@ const implementations = {
   querystring: () => require("./node-querystring.gen.js"),
   stream: () => require("./node-stream.cjs").Stream,
   "stream/consumers": () => require("./node-stream.cjs").consumers,
-  "stream/promises": () => require("./node-stream.gen.js").promises,
+  "stream/promises": () => require("./node-stream.cjs").Stream.promises,
   "stream/web": () => ({ ...require("./streams.cjs"), ...require("./transforms.cjs") }),
   string_decoder: () => require("./node-decoder.cjs"),
   timers: () => pick(globalThis, "setTimeout clearTimeout setInterval clearInterval setImmediate clearImmediate"),

@@ -8,6 +8,20 @@ for (const name of /** @type {const} */ (["Writable", "Duplex"])) {
   Object.assign(Stream[name], { fromWeb: unsupported(`stream.${name}.fromWeb`), toWeb: unsupported(`stream.${name}.toWeb`) });
 }
 
+/** @param {object} module @param {string} names of functions whose library does not understand web streams */
+function refuseWebStreams(module, names) {
+  for (const name of names.split(" ")) {
+    const original = Reflect.get(module, name);
+    /** @param {unknown[]} args */
+    const checked = (...args) => args.some((value) => "getReader" in Object(value) || "getWriter" in Object(value))
+      ? unsupported(`stream.${name} for a web stream`)()
+      : original(...args);
+    Reflect.set(module, name, Object.defineProperties(checked, Object.getOwnPropertyDescriptors(original)));
+  }
+}
+refuseWebStreams(Stream, "finished addAbortSignal isDisturbed isErrored isReadable isWritable");
+refuseWebStreams(Stream.promises, "finished");
+
 Object.assign(Stream.Readable, {
   /** @param {AsyncIterable<unknown>} stream @param {object} [options] */
   fromWeb: (stream, options) => Stream.Readable.from(stream, { objectMode: false, ...options }),
@@ -25,13 +39,28 @@ Object.assign(Stream.Readable, {
 
 /** @typedef {AsyncIterable<string | Uint8Array<ArrayBuffer>>} Source */
 
+/**
+ * @template T
+ * @param {Source} source @param {(chunk: string | Uint8Array<ArrayBuffer>) => T} convert
+ */
+async function collect(source, convert) {
+  const chunks = [];
+  const iterator = source[Symbol.asyncIterator](); // the engine has no for await
+  for (let step = await iterator.next(); !step.done; step = await iterator.next()) chunks.push(convert(step.value));
+  return chunks;
+}
+
 /** @param {Source} source */
 async function blob(source) {
   const { Blob } = require("./blob.cjs");
-  const chunks = [];
-  const iterator = source[Symbol.asyncIterator](); // the engine has no for await
-  for (let step = await iterator.next(); !step.done; step = await iterator.next()) chunks.push(step.value);
-  return new Blob(chunks);
+  return new Blob(await collect(source, (chunk) => chunk));
+}
+
+/** @param {Source} source */
+async function text(source) {
+  const decoder = new TextDecoder();
+  const parts = await collect(source, (chunk) => typeof chunk === "string" ? chunk : decoder.decode(chunk, { stream: true }));
+  return parts.join("") + decoder.decode();
 }
 
 /** @type {Record<string, (source: Source) => Promise<unknown>>} */
@@ -39,8 +68,8 @@ const consumers = {
   blob,
   arrayBuffer: async (source) => (await blob(source)).arrayBuffer(),
   buffer: async (source) => Buffer.from(await consumers.arrayBuffer(source)),
-  text: async (source) => (await blob(source)).text(),
-  json: async (source) => JSON.parse(`${await consumers.text(source)}`),
+  text,
+  json: async (source) => JSON.parse(await text(source)),
 };
 
 module.exports = { Stream, consumers };

@@ -1,7 +1,12 @@
 // Node's additions to the timers.
 
 /** @param {(...args: unknown[]) => void} callback @param {unknown[]} args */
-const setImmediate = (callback, ...args) => setTimeout(callback, 0, ...args);
+function setImmediate(callback, ...args) {
+  const timer = setTimeout(callback, 0, ...args);
+  // No timer keeps a call alive, so references have no effect. clearTimeout converts the object.
+  const immediate = { ref: () => immediate, unref: () => immediate, valueOf: () => timer };
+  return immediate;
+}
 
 /** @param {number} [delay] @param {unknown} [value] @param {{signal?: AbortSignal}} options */
 function sleep(delay, value, { signal } = {}) {

@@ -35,7 +35,7 @@ function promisify(original) {
       original.call(this, ...args, (/** @type {unknown} */ error, /** @type {unknown} */ value) => error ? reject(error) : resolve(value));
     });
   };
-  return Reflect.get(original, customPromisify) ?? promisified;
+  return Reflect.get(original, customPromisify) ?? Object.defineProperties(promisified, Object.getOwnPropertyDescriptors(original));
 }
 promisify.custom = customPromisify;
 

@@ -6,7 +6,7 @@ const pair = "[\\ud800-\\udbff][\\udc00-\\udfff]"
 export const load = suite({
   "the last match": () => {
     const seen = () => [RegExp.$1, RegExp.$2, RegExp.$9, RegExp.lastMatch, RegExp.lastParen, RegExp.leftContext, RegExp.rightContext, RegExp.input]
-    return [() => /(b)(x)?/.test("abc"), () => /y/.test("a"), () => "a1b2".replace(/(\d)/g, "-"), () => "é😀c".match(/(😀)(c)/u)].map((run) => (run(), seen()))
+    return [() => /(b)(x)?/.test("abc"), () => /y/.test("a"), () => Buffer.byteLength("YQ==", "base64"), () => "a1b2".replace(/(\d)/g, "-"), () => "é😀c".match(/(😀)(c)/u)].map((run) => (run(), seen()))
   },
   "literals": () => [
     /[\ud800-\udbff][\udc00-\udfff]/.test("😀"), /[\ud800-\udbff](?![\udc00-\udfff])/.test("😀"), /[^\ud800-\udbff][^\udc00-\udfff]/.test("😀"),

@@ -49,6 +49,8 @@ export const load = suiteAsJSON({
     const b = Buffer.alloc(8)
     return attempts(
       () => [b.writeDoubleBE(-1.5), hex(b), b.readFloatLE(0), b.readInt16BE(0), b.readUIntLE(0, 3)],
+      ...[16777217, 16777219, NaN, 1e-46].map((n) => () => [b.writeDoubleBE(n), hex(b), b.writeFloatLE(n), hex(b)]),
+      () => hex(b.fill(Uint16Array.of(258))),
       () => [b.writeBigInt64LE(-2n), `${b.readBigUInt64BE()}`, b.readIntBE(1, 6)], () => b.writeUInt8(256), () => b.readUInt32LE(5),
     )
   },

@@ -43,6 +43,10 @@ export const load = suite({
     await sleep(1)
     return store()
   }),
+  "enterWith inside run": () => storage.run("a", () => {
+    new AsyncLocalStorage().run(1, () => storage.enterWith("b"))
+    return store()
+  }),
   options: () => {
     const named = new AsyncLocalStorage({ defaultValue: 1, name: "n" })
     return [named.name, named.getStore(), named.run(undefined, () => `${named.getStore()}`)]

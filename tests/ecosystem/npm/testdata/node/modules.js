@@ -1,5 +1,5 @@
 import assert from "node:assert"
-import { EventEmitter, once } from "node:events"
+import { EventEmitter, EventEmitterAsyncResource, on, once } from "node:events"
 import { STATUS_CODES } from "node:http"
 import os from "node:os"
 import path from "node:path"
@@ -60,9 +60,15 @@ export const load = suite({
     return [emitter.emit("a", 1), emitter.emit("a", 2), emitter.emit("b"), seen, emitter.listenerCount("a"), emitter.eventNames(),
       attempts(() => emitter.emit("error", new Error("e")), () => EventEmitter.EventEmitter === EventEmitter)]
   },
+  "events.on": async () => {
+    const emitter = new EventEmitterAsyncResource({ name: "e" }), events = on(emitter, "a")
+    emitter.emit("a", 1)
+    return [(await events.next()).value, (await events.return()).done, emitter.listenerCount("a"), attempts(() => emitter.on("a", 5))]
+  },
   assert: () => errors(() => assert(0), () => assert.ok(1), () => assert.equal(1, "1"), () => assert.strict.equal(1, "1"),
     () => assert.notStrictEqual(NaN, NaN), () => assert.fail(), () => assert(false, new RangeError("r"))),
   timers: async () => [await sleep(1, "v"), await errors(() => sleep(1e4, 0, { signal: AbortSignal.timeout(1) })),
     await new Promise((resolve) => setImmediate(resolve, "i")), await new Promise((resolve) => process.nextTick(resolve, "t"))],
   constants: () => [STATUS_CODES[404], os.EOL, os.constants.signals.SIGTERM],
+  "built-in prototypes are unchanged": () => [Array, Object, Function, String].map((type) => Object.keys(type.prototype)),
 })

@@ -34,7 +34,7 @@ export const load = suiteAsJSON({
     return source.destroyed
   },
   operators: () => Readable.from([1, 2, 3, 4]).map(async (n) => n * 2).filter((n) => n > 2).take(2).toArray(),
-  consumers: async () => [await json(Readable.from(['{"a"', ":1}"])), await buffer(Readable.from([Buffer.from("é")]))],
+  consumers: async () => [await text(Readable.from(["\ufeff\ud83d", "\ude00"])), await json(Readable.from(['{"a"', ":1}"])), await buffer(Readable.from([Buffer.from("é")]))],
   "web streams": async () => [
     await text(Readable.fromWeb(new Response("é€").body).pipe(upper())), await collect(Readable.toWeb(Readable.from([Buffer.from("ab")]))),
     await new Response(Readable.toWeb(Readable.from(["a", "b"]).pipe(upper()))).text(),
