@@ -157,7 +157,7 @@ func (d *load) runHandler(ctx context.Context, req loader.Request) (loader.Resul
 // warnOfUnlistedVary reports, once, that a response depends on a request header that the handler never gets.
 func (d *load) warnOfUnlistedVary(response http.Header) {
 	s := &d.request.site
-	if !s.isVisit || d.config.Warn == nil {
+	if !s.isVisit || d.config.Warn == nil || d.varyWarned.Load() {
 		return
 	}
 	for member := range httpfield.Members(response["Vary"]) {

@@ -93,7 +93,8 @@ type countedBody struct {
 
 func (b *countedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	switch err = endOfBody(b.ctx, err); {
+	err = endOfBody(b.ctx, err)
+	switch {
 	case err == nil:
 	case err == io.EOF:
 		b.count(nil)
