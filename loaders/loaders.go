@@ -243,7 +243,19 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	if err != nil && who != nil {
 		err = redact.New(who.Secrets()...).Error(err)
 	}
-	return r, g.secrets.Error(err)
+	return g.withoutSecrets(r, err)
+}
+
+// withoutSecrets returns what a reader may get of a call's outcome.
+func (g guarded) withoutSecrets(r loader.Result, err error) (loader.Result, error) {
+	output := r.Value
+	if err = g.secrets.Error(err); err != nil {
+		output = []byte(err.Error())
+	}
+	if refused := g.fetch.CheckOutput(output); refused != nil {
+		return loader.Result{}, refused
+	}
+	return r, err
 }
 
 // IsHandler reports whether the loader is a script with a fetch handler.
@@ -278,7 +290,8 @@ func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loa
 	}
 	out, err := g.batch.LoadAll(ctx, reqs)
 	for i := range out {
-		out[i].Err = g.secrets.Error(out[i].Err)
+		out[i].Result, out[i].Err = g.withoutSecrets(out[i].Result, out[i].Err)
 	}
-	return out, g.secrets.Error(err)
+	_, err = g.withoutSecrets(loader.Result{}, err)
+	return out, err
 }

@@ -5,10 +5,21 @@ package capability
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/placeholder"
+)
+
+var (
+	percentEscape = regexp.MustCompile(`%..`)
+	base64URL     = strings.NewReplacer("+", "-", "/", "_")
+	// uriComponent turns the result of url.QueryEscape into that of JavaScript's encodeURIComponent.
+	uriComponent = strings.NewReplacer("+", "%20", "%21", "!", "%27", "'", "%28", "(", "%29", ")", "%2A", "*")
 )
 
 // htmlEscapers are those of common libraries, which agree only on three characters.
@@ -37,7 +48,7 @@ type bodyForm struct {
 }
 
 // bodyForms returns the spellings of a secret in text, URLs, JSON and HTML.
-func bodyForms(value string) (forms []bodyForm) {
+func bodyForms(value string) []bodyForm {
 	var quoted strings.Builder
 	encoder := json.NewEncoder(&quoted)
 	encoder.SetEscapeHTML(false)
@@ -47,10 +58,29 @@ func bodyForms(value string) (forms []bodyForm) {
 	json.HTMLEscape(&forScripts, []byte(inJSON))
 	inQuery := url.QueryEscape(value)
 	texts := []string{value, inQuery, strings.ReplaceAll(inQuery, "+", "%20"), strings.ReplaceAll(inQuery, "%2F", "/"), url.PathEscape(value),
-		inJSON, strings.ReplaceAll(inJSON, "/", `\/`), forScripts.String()}
+		inJSON, strings.ReplaceAll(inJSON, "/", `\/`), forScripts.String(),
+		percentEscape.ReplaceAllStringFunc(inQuery, strings.ToLower), strings.ReplaceAll(forScripts.String(), "+", `\u002B`), // .NET
+		uriComponent.Replace(inQuery)}
 	for _, escaper := range htmlEscapers {
 		texts = append(texts, escaper.Replace(value))
 	}
+	return newForms(texts)
+}
+
+// encodedForms returns what a secret becomes inside of other data: in Base64, in hexadecimal, or in a URL within a URL.
+func encodedForms(value string) []bodyForm {
+	inQuery, inHex := url.QueryEscape(value), hex.EncodeToString([]byte(value))
+	texts := []string{inHex, strings.ToUpper(inHex)}
+	if inQuery != value {
+		texts = append(texts, url.QueryEscape(inQuery))
+	}
+	for _, text := range slices.Concat(placeholder.Base64Forms(value), placeholder.Base64Forms(inQuery)) {
+		texts = append(texts, text, base64URL.Replace(text), url.QueryEscape(text), strings.ReplaceAll(text, "/", `\/`))
+	}
+	return newForms(texts)
+}
+
+func newForms(texts []string) (forms []bodyForm) {
 	for _, text := range slices.Compact(slices.Sorted(slices.Values(texts))) {
 		form := bodyForm{text, make([]int32, len(text)+1)}
 		for n := 1; n < len(text); n++ {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/placeholder"
 )
@@ -59,14 +60,21 @@ func labelOf[T string | []byte](before T) string {
 }
 
 // echoes has the secrets that one load has sent, and the places where origins have repeated them.
+// A loader without secrets has a nil one.
 type echoes struct {
 	mu     sync.Mutex
 	sent   secretMask                 // guarded by mu; replaced on a change
 	places map[echoPlace][]echoSource // guarded by mu
+
+	uses           []secretUse // guarded by mu; see uses.go
+	gotPlaceholder atomic.Bool
 }
 
 // note adds secrets that are about to be sent.
 func (e *echoes) note(secrets secretMask) error {
+	if e == nil {
+		return nil
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, s := range secrets {
@@ -80,6 +88,9 @@ func (e *echoes) note(secrets secretMask) error {
 }
 
 func (e *echoes) mask() secretMask {
+	if e == nil {
+		return nil
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.sent
@@ -100,9 +111,13 @@ func (e *echoes) remember(at echoPlace, s echoSource) {
 // hideSecrets masks the load's secrets in a response: with placeholders in the headers, and with asterisks in the body.
 // It fails only if ctx ends.
 func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from origin) error {
-	if len(b.f.secrets) > 0 {
-		disarm(r.Header)
-		disarm(r.Trailer)
+	if b.echoes == nil {
+		return nil
+	}
+	disarm(r.Header)
+	disarm(r.Trailer)
+	if placeholder.OccursEscaped(r.Body) {
+		b.echoes.gotPlaceholder.Store(true)
 	}
 	original := r.Body // secrets may overlap, so each is searched in the bytes that arrived
 	for _, sent := range b.echoes.mask() {
@@ -122,7 +137,7 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 			b.f.warnings.add(ctx, b.f.echoWarning(sent))
 		}
 	}
-	return nil
+	return b.f.findUnmasked(ctx, r, from)
 }
 
 func (f *Fetcher) echoWarning(s secret) string {
@@ -192,6 +207,9 @@ func (e *echoes) hideInBody(s echoSource, form bodyForm, original, masked []byte
 // restore replaces the masks that stand where an origin has repeated a secret. text is a part of h's URL.
 // fill returns the secret's text for the URL.
 func (e *echoes) restore(text string, h *hop, fill func(s secret, label string) (string, error)) (string, error) {
+	if e == nil {
+		return text, nil
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.places == nil {

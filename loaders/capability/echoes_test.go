@@ -271,7 +271,7 @@ func FuzzEchoes(f *testing.F) {
 	f.Add("\xff%2", "secret-valu")
 	f.Fuzz(func(t *testing.T, before, after string) {
 		const value = "secret-value"
-		load := new(Fetcher).Begin()
+		load := (&Fetcher{secrets: map[string]secret{"k": newSecret(value)}}).Begin()
 		_ = load.echoes.note(secretMask{newSecret(value)})
 		resp := FetchResponse{Body: []byte(before + "=" + value + "&" + after)}
 		_ = load.hideSecrets(context.Background(), &resp, origin{})

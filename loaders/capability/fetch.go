@@ -106,6 +106,8 @@ type Fetcher struct {
 	warnings    warnings
 	counts      fetchCounts
 
+	watched, unmasked secretSet // see leaks.go
+
 	tlsSecrets    []string // which are not among secrets
 	isTokenClient bool
 
@@ -163,6 +165,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if err := f.openTokenSources(c); err != nil {
 		return nil, err
 	}
+	f.watchCredentials()
 	if c.Tenant.OriginConnections > 0 {
 		c.Tenant.updateAccount(func(a *originAccount) { a.pools[f.pool] = true })
 	}
@@ -208,7 +211,11 @@ type MemoryReserver interface {
 // BeginReserving is like Begin, and also reserves response bodies from m as they
 // are read and decoded. The caller releases them when the load ends.
 func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
-	return &FetchBudget{f: f, memory: m, echoes: new(echoes)}
+	b := &FetchBudget{f: f, memory: m}
+	if f != nil && len(f.secrets) > 0 {
+		b.echoes = new(echoes)
+	}
+	return b
 }
 
 // FetchBudget counts the requests of one load and the bytes that they bring. It
@@ -217,7 +224,7 @@ type FetchBudget struct {
 	f         *Fetcher
 	memory    MemoryReserver // may be nil
 	preparing sync.Mutex     // see prepare
-	echoes    *echoes
+	echoes    *echoes        // nil if the loader has no secrets
 	mu        sync.Mutex
 	requests  int   // guarded by mu
 	bytes     int64 // guarded by mu

@@ -42,7 +42,7 @@ func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, erro
 		if len(s.core()) < minMaskLength {
 			return nil, fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
 		}
-		own.forms = append(own.forms, s.forms()...)
+		own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
 	}
 	f.forwarded.Store(own)
 	return own, nil
@@ -108,7 +108,13 @@ func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *h
 func (own *forwardedHeaders) maskHeader(h http.Header) {
 	for name, values := range h {
 		for i, value := range values {
-			values[i] = own.mask.text(value)
+			value = own.mask.text(value)
+			for _, form := range own.forms {
+				if strings.Contains(value, form.text) {
+					value = strings.ReplaceAll(value, form.text, strings.Repeat("*", len(form.text)))
+				}
+			}
+			values[i] = value
 		}
 		if slices.ContainsFunc(own.mask, func(s secret) bool { return s.isInName(name) }) {
 			delete(h, name)

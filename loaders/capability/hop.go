@@ -25,6 +25,7 @@ type hop struct {
 	header      http.Header
 	body        []byte
 	secretBody  bool // body contains a secret
+	uses        []secretUse
 
 	// See continueRedirect.
 	redirected, leftOrigin bool

@@ -71,7 +71,7 @@ func echoReplacer(value, placeholder string) func(text string) string {
 
 // with returns the mask with s. It leaves m unchanged, so that other requests may be using it.
 func (m secretMask) with(s secret) secretMask {
-	if slices.ContainsFunc(m, func(other secret) bool { return other.name == s.name && other.value == s.value }) {
+	if slices.ContainsFunc(m, s.equals) {
 		return m
 	}
 	m = append(slices.Clip(m), s)

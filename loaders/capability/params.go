@@ -33,7 +33,7 @@ type (
 // A key with asterisks restricts only the links in which they would become a secret.
 func WithKey(ctx context.Context, key string) context.Context {
 	isWritten := strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), ""))
-	if isWritten || placeholder.OccursInBase64(key) {
+	if isWritten || placeholder.OccursEscaped([]byte(key)) {
 		return context.WithValue(ctx, untrustedKey{}, true)
 	}
 	if strings.ContainsAny(key, "*%") && asterisks.MatchString(key) {
@@ -174,6 +174,7 @@ func (e *expansion) replacement(param, name string) (string, error) {
 	if s.tokens != nil {
 		return "", fmt.Errorf("fetch %s: %w: secret %s is an OAuth token, which can be sent only in a header", e.hop.origin, ErrBadRequest, name)
 	}
+	e.fetcher.use(e.hop, s, "", param)
 	e.count++
 	e.mask = e.mask.with(s)
 	return s.value, nil

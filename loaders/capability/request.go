@@ -173,6 +173,9 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secr
 		if err != nil {
 			return FetchResponse{}, nil, err
 		}
+		if err := b.echoes.admit(h.uses); err != nil {
+			return FetchResponse{}, nil, err
+		}
 		if err := b.echoes.note(sent.hidden()); err != nil {
 			return FetchResponse{}, nil, err
 		}

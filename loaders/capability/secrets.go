@@ -25,8 +25,9 @@ type secret struct {
 	exposed     bool
 	tokens      *tokenSource // nil unless it is an OAuth secret
 
-	echo  func() func(string) string // see echoReplacer
-	forms func() []bodyForm
+	echo      func() func(string) string // see echoReplacer
+	forms     func() []bodyForm
+	encodings func() []bodyForm
 }
 
 func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
@@ -46,8 +47,11 @@ func (s secret) withValue(value string) secret {
 	s.value = value
 	s.echo = sync.OnceValue(func() func(string) string { return echoReplacer(s.core(), placeholder.For(s.name)) })
 	s.forms = sync.OnceValue(func() []bodyForm { return bodyForms(s.core()) })
+	s.encodings = sync.OnceValue(func() []bodyForm { return encodedForms(s.core()) })
 	return s
 }
+
+func (s secret) equals(other secret) bool { return other.name == s.name && other.value == s.value }
 
 // core is the value without the surrounding white space, which an origin does not get in a header.
 func (s secret) core() string { return strings.TrimSpace(s.value) }
@@ -81,14 +85,15 @@ func (f *Fetcher) expand(ctx context.Context, h *hop) (_ http.Header, sent secre
 	for name, values := range h.header {
 		for _, v := range values {
 			var last secret
-			filled, credentials := placeholder.Fill(v, func(name string) string {
+			filled, credentials := placeholder.Fill(v, func(secretName string) string {
 				if count++; count > maxPlaceholders && err == nil {
 					err = fmt.Errorf("fetch %s: %w: more than %d secret placeholders in headers", h.origin, ErrBadRequest, maxPlaceholders)
 				}
 				if err != nil {
 					return ""
 				}
-				last, err = f.headerSecret(ctx, h, name)
+				last, err = f.headerSecret(ctx, h, secretName)
+				f.use(h, last, name, "")
 				sent = sent.with(last)
 				return last.value
 			})

@@ -24,6 +24,8 @@ func testEchoes(t *testing.T, start starter, module string) {
 			w.WriteHeader(http.StatusUnauthorized)
 		case r.URL.Path == "/first":
 			_, _ = io.WriteString(w, "http://"+r.Host+"/second?"+r.URL.RawQuery)
+		case r.URL.Path == "/cursor":
+			_, _ = io.WriteString(w, base64.RawURLEncoding.EncodeToString([]byte("page=2&key="+key)))
 		default:
 			_, _ = io.WriteString(w, r.URL.RequestURI()+" "+r.Header.Get("Authorization"))
 		}
@@ -35,6 +37,7 @@ func testEchoes(t *testing.T, start starter, module string) {
 	for _, engine := range []string{"js", "wasm"} {
 		shop.expect(t, engine, "first", http.StatusOK, "/second?api_key="+strings.Repeat("*", 22)+" Basic "+strings.Repeat("*", 28))
 		shop.awaitLog(t, engine, "a response repeats secret k")
+		shop.expect(t, engine, "cursor", http.StatusBadGateway, "output contains secret k")
 	}
 }
 

@@ -1,0 +1,121 @@
+package capability
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+)
+
+// encodedEchoes returns texts that have apiKey in a form that a loader may need unchanged.
+func encodedEchoes() []string {
+	texts := []string{hex.EncodeToString([]byte(apiKey)), "/login?next=" + url.QueryEscape("/?key="+url.QueryEscape(apiKey))}
+	for _, before := range []string{"", "k=", "key="} {
+		cursor := []byte(before + apiKey + "&page=2")
+		texts = append(texts, base64.StdEncoding.EncodeToString(cursor), base64.RawURLEncoding.EncodeToString(cursor),
+			url.QueryEscape(base64.StdEncoding.EncodeToString(cursor)),
+			base64.StdEncoding.EncodeToString([]byte(before+url.QueryEscape(apiKey))))
+	}
+	return texts
+}
+
+func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
+	type echo struct {
+		secret    FetchSecret
+		body      string
+		sentBy    string // which call: "this", "earlier" or none
+		isRefused bool
+	}
+	tests := []echo{
+		{FetchSecret{Value: "s3cr"}, "/next?key=s3cr&page=2", "this", true},
+		{FetchSecret{Value: "s3cr"}, "%3Fkey%3Ds3cr", "this", true},
+		{FetchSecret{Value: "s3cr"}, "as3cr s3cret", "this", false},
+		{FetchSecret{Value: "s3cr", Exposed: true}, "s3cr", "this", false},
+		{FetchSecret{Value: "hunter2"}, "a stored link with hunter2", "earlier", true},
+		{FetchSecret{Value: "products"}, "an unused word: products", "", false},
+		{FetchSecret{Value: apiKey}, "sent by another instance: " + apiKey, "", true},
+	}
+	for _, body := range encodedEchoes() {
+		tests = append(tests, echo{FetchSecret{Value: apiKey}, body, "this", true})
+	}
+	for _, tt := range tests {
+		origin, _ := linker(t, func(http.Header, string) string { return tt.body })
+		f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": tt.secret}}, origin)
+		request := FetchRequest{URL: origin.URL + "/link"}
+		switch tt.sentBy {
+		case "this":
+			request = keyInHeader(request.URL)
+		case "earlier":
+			mustFetch(t, f, keyInHeader(origin.URL))
+		}
+		if err := f.CheckOutput([]byte(tt.body)); err != nil {
+			t.Errorf("%s: refused before an origin has repeated it: %v", tt.body, err)
+		}
+		body := mustFetch(t, f, request).Body
+		if err := f.CheckOutput(body); string(body) != tt.body || (err != nil) != tt.isRefused {
+			t.Errorf("%s: the loader got %s, and returning it gives %v", tt.body, body, err)
+		}
+		if err := f.CheckOutput([]byte("the rest of the response")); err != nil {
+			t.Errorf("%s: %v", tt.body, err)
+		}
+	}
+}
+
+func TestForwardMasksEncodedEchoes(t *testing.T) {
+	for _, echo := range encodedEchoes() {
+		origin, _ := linker(t, func(h http.Header, _ string) string { h.Set("X-Cursor", echo); return echo })
+		f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey}},
+			ForwardHeaders: map[string]string{"X-Key": "{{secret:k}}"}}, origin)
+		resp, err := f.forwardWithHeaders(t.Context(), &http.Request{Method: http.MethodGet}, "/link")
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, err := io.ReadAll(resp.Body)
+		_ = resp.Body.Close()
+		if err != nil || strings.Count(string(body), "*") < len(apiKey) || resp.Header.Get("X-Cursor") == echo {
+			t.Errorf("%s: got %s, %v, %v", echo, body, resp.Header, err)
+		}
+	}
+}
+
+func TestSecretSetKeepsTwoTokens(t *testing.T) {
+	var set secretSet
+	for _, value := range []string{"first", "second", "second", "third"} {
+		set.add(newSecret(value))
+	}
+	if all := set.all(); len(all) != 2 || all[0].value != "second" || all[1].value != "third" {
+		t.Errorf("got %v", all)
+	}
+}
+
+func TestOriginCannotAskForASecretInABody(t *testing.T) {
+	const body = `{"next":"/?q=\u007b{secret:k}}"}`
+	origin, _ := linker(t, func(http.Header, string) string { return body })
+	other, _ := linker(t, nil)
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{
+		"k": {Value: apiKey}, "bound": {Value: "hunter2", Origins: []string{other.URL}, Params: []string{"token"}},
+	}}, origin, other)
+	load := f.Begin()
+	if got := mustDo(t, load, keyInHeader(origin.URL+"/link?key={{secret:k}}")).Body; string(got) != body {
+		t.Errorf("the body was changed to %s", got)
+	}
+	mustDo(t, load, keyInHeader(origin.URL+"/?page=2&key={{secret:k}}"))
+	mustDo(t, load, FetchRequest{URL: other.URL + "/?token={{secret:bound}}", Header: http.Header{"X-Key": {"{{secret:bound}}"}}})
+	for _, r := range []FetchRequest{
+		{URL: origin.URL + "/?q={{secret:k}}"},
+		{URL: origin.URL, Method: http.MethodPost, Body: []byte("q={{secret:k}}")},
+		{URL: origin.URL, Header: http.Header{"Authorization": {basicAuth("a:{{secret:k}}")}}},
+		keyInHeader(other.URL),
+	} {
+		_, err := load.Do(t.Context(), r)
+		if !errors.Is(err, ErrDenied) || !strings.Contains(fmt.Sprint(err), "after a response that contains a secret placeholder") {
+			t.Errorf("%+v: %v", r, err)
+		}
+		mustFetch(t, f, r) // other calls are not affected
+	}
+}
