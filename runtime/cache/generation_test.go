@@ -127,3 +127,37 @@ func TestDependentDoesNotReturnWhenItsInputIsClosed(t *testing.T) {
 		}
 	})
 }
+
+// refusingPrefixes is an L1 whose record of prefixes accepts no change while refuses is set.
+type refusingPrefixes struct {
+	*l1.Namespace
+	refuses atomic.Bool
+}
+
+func (r *refusingPrefixes) InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error {
+	if r.refuses.Load() {
+		return &l1.Error{Op: "test", Err: errors.New("no answer")}
+	}
+	return r.Namespace.InvalidatePrefixes(ctx, stored, tombstoneTTL)
+}
+
+func TestFailedSweepOfARegionIsRetried(t *testing.T) {
+	bubble(t, func(w *world) {
+		var in refusingPrefixes
+		reader := w.instance(recordingGenerations)
+		writer := w.instance(recordingGenerations, func(o *cache.Options) {
+			in.Namespace = o.L1.(*l1.Namespace)
+			o.L1 = &in
+		})
+		w.source.set("k", "old")
+		reader.get(t, "k")
+		w.source.set("k", "new")
+
+		in.refuses.Store(true)
+		cache.SweepRegion(ctx, writer.Cache)
+		writer.expectFrom(t, "k", "new", cache.FromLoader)
+		in.refuses.Store(false)
+		time.Sleep(5 * time.Second)
+		reader.expectFrom(t, "k", "new", cache.FromLoader)
+	})
+}

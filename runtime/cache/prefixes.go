@@ -76,6 +76,23 @@ func (c *Cache) sendPrefixes(ctx context.Context, op Op, prefixes []invalidation
 	return outcome[0]
 }
 
+// SweepRegion invalidates every key of a cache, but not in other regions. It does not wait for the scan, and queues
+// the invalidation if Redis does not accept it. It does nothing for a store, or if L1 is not an *l1.Namespace.
+func SweepRegion(ctx context.Context, s Space) {
+	tiers, everything := s.view().tiers, []invalidation.Prefix{invalidation.Everything}
+	if tiers.Prefixes == nil {
+		return
+	}
+	frameKeys, queueKeys := coherence.PrefixKeys(everything)
+	tiers.Write(frameKeys, func() []error {
+		errs := tiers.SendPrefixes(ctx, everything)
+		if errs[0] != nil {
+			tiers.Retrier.Add(queueKeys[0])
+		}
+		return errs
+	})
+}
+
 func (c *Cache) checkPrefix(text string) error {
 	switch limit := c.policy.Limits.MaxKeyBytes; {
 	case c.tiers.Prefixes == nil:

@@ -224,6 +224,9 @@ func (h *History) updateCopy(ctx context.Context, decide func(Copy) (Copy, bool)
 	if next.Generation > h.record.Generation && next.live().Invalidate {
 		h.m.logInvalidation(ctx, namespace, next.live())
 	}
+	if next.Generation > h.record.Generation {
+		h.m.start(func() { h.m.sweepHidden(namespace) })
+	}
 	h.saveCopy(ctx, next)
 	return true, nil
 }

@@ -188,6 +188,9 @@ func (f *Follower) awaitSpread(ctx context.Context, r record) {
 	if replaces && (settings.shared || f.m.region.Load().Home != "") {
 		wait.Sleep(ctx, records.MaxLag)
 	}
+	if r.live().Invalidate && settings.shared {
+		f.m.sweepHidden(f.name)
+	}
 	spread.Wait()
 }
 

@@ -8,9 +8,11 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/internal/deploy/trial"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -113,6 +115,18 @@ func (e *entry) storedGeneration() func(context.Context) (uint64, error) {
 	return func(ctx context.Context) (uint64, error) {
 		deployed, err := e.registry.opts.Deployments.Generation(ctx, e.name)
 		return ofTenant + deployed, err
+	}
+}
+
+// sweep is the function for deploy.Manager.SweepWith. It opens the namespace if necessary.
+func (r *Registry) sweep(ctx context.Context, name string) {
+	v, refused := r.View().AcquireVersion(ctx, nsname.Parse(name))
+	if refused != nil {
+		return // the check of its generation remains
+	}
+	defer v.Release()
+	if v.Space != nil {
+		cache.SweepRegion(context.WithoutCancel(ctx), v.Space)
 	}
 }
 

@@ -104,6 +104,7 @@ func New(deadline context.Context, cfg *config.Config, o Options) *Registry {
 	r := newRegistry(deadline, cfg, o)
 	r.spool = newSpool(r)
 	o.Region.OnSweep(r.clearShared)
+	o.Deployments.SweepWith(r.sweep)
 	if o.Catalog != nil {
 		o.Catalog.Subscribe(r.tenantChanged)
 	}

@@ -134,7 +134,8 @@ func (s *spool) deliver(ctx context.Context, q *spooled) {
 		s.lost[nsname.Parse(q.name).String()] = true
 		return
 	}
-	log.Warn("invalidations saved; the next instance that uses this directory delivers them", "directory", s.dir())
+	log.Warn("invalidations saved; the next instance that uses this directory delivers them; "+
+		"if none will, run invalidate-all on this namespace when Redis has recovered", "directory", s.dir())
 }
 
 func (s *spool) remove(paths []string) {
