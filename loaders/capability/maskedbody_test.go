@@ -68,7 +68,7 @@ func TestRepeatedPlaceholderIsMaskedOnce(t *testing.T) {
 	}
 	f := &Fetcher{origins: allowed, secrets: map[string]secret{"s": newSecret("secret")}}
 	f.forwardTemplates = http.Header{"A": {"{{secret:s}}{{secret:s}}"}, "B": {"{{secret:s}}"}}
-	if own, err := f.headersToForward(t.Context()); err != nil || len(own.mask) != 1 || len(own.forms) != 1 {
+	if own, err := f.headersToForward(t.Context()); err != nil || len(own.mask) != 1 || len(own.forms) != 1+len(encodedForms("secret")) {
 		t.Errorf("got %+v, %v", own, err)
 	}
 }
