@@ -35,6 +35,11 @@ type diagnosis struct {
 		New, Expired, Invalidated, Evicted float64
 		Estimated                          bool
 	}
+	Causes []struct {
+		Cause, Subject string
+		Share          float64
+	}
+	Figures    []struct{ Name, Now, Before string }
 	Keys, Tags struct{ Read, Missed, Invalidated frequentKeys }
 	Notes      []string
 }
@@ -72,7 +77,10 @@ func paragraphs(texts ...string) string {
 
 // text keeps each sentence on its line, because one may quote a loader's error.
 func (f finding) text() string {
-	lines := append(append([]string{f.Summary}, f.Evidence...), f.Advice)
+	lines := append([]string{f.Summary}, f.Evidence...)
+	if f.Advice != "" {
+		lines = append(lines, f.Advice)
+	}
 	for i, line := range lines {
 		lines[i] = strings.ReplaceAll(line, "\n", " ")
 	}
@@ -92,7 +100,17 @@ func (d *diagnosis) text() string {
 		causes = fmt.Sprintf("Misses%s: %.0f%% new, %.0f%% expired, %.0f%% invalidated, %.0f%% evicted",
 			word(m.Estimated, " (estimated from a sample)", ""), 100*m.New, 100*m.Expired, 100*m.Invalidated, 100*m.Evicted)
 	}
-	return paragraphs(findings, causes,
+	if len(d.Causes) > 0 { // release 0.5.0 has only Misses
+		causes = "Reads that were not hits" + word(d.Misses != nil && d.Misses.Estimated, " (partly estimated from a sample)", "") + ":\n"
+	}
+	for _, c := range d.Causes {
+		causes += fmt.Sprintf("%9.0f%%  %s%s\n", 100*c.Share, c.Cause, word(c.Subject != "", ": "+c.Subject, ""))
+	}
+	var figures string
+	for _, f := range d.Figures {
+		figures += f.Name + ": " + f.Now + word(f.Before != "", " (before: "+f.Before+")", "") + "\n"
+	}
+	return paragraphs(findings, figures, causes,
 		d.Keys.Read.text("Keys most read"),
 		d.Keys.Missed.text("Keys most missed"),
 		d.Keys.Invalidated.text("Keys most invalidated or written"),

@@ -39,6 +39,15 @@ groups:
           summary: "{{ $labels.instance }} cannot use Redis"
           description: Cache misses go straight to the origin and writes fail. GET /readyz reports the cause.
 
+      - alert: CocacheRedisSlow
+        expr: |
+          histogram_quantile(0.5, sum by (job, instance, le) (rate(cocache_redis_script_duration_seconds_bucket[5m]))) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A round trip from {{ $labels.instance }} to Redis takes {{ $value | humanizeDuration }}"
+          description: Writes, and reads that memory does not answer, wait that long. Check the network to Redis, its load and its SLOWLOG.
+
       # Every instance reports the same Redis. One that evicts is always nearly full, and has the next rule.
       - alert: CocacheRedisAlmostFull
         expr: |
@@ -141,6 +150,14 @@ groups:
         annotations:
           summary: "The limits of {{ $labels.cocache_namespace }} refuse {{ $value | humanize }} requests a second"
           description: They refuse more than one request for every 20 reads. Find the client, or raise rate-limit.per-second or limits.max-inflight-bytes. Each refusal names its limit.
+
+      - alert: CocacheOriginRefusing
+        expr: max by (job, cocache_namespace) (cocache_origin_refusals_ratio) > 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "An origin of {{ $labels.cocache_namespace }} refuses {{ $value | humanizePercentage }} of its requests"
+          description: Its credentials may have expired, or it limits their rate. The command diagnose names the origin and the status.
 
       - alert: CocacheLoaderFailing
         expr: |

@@ -21,8 +21,8 @@ var advice = [ReasonCount]struct{ meaning, remedy string }{
 	ReasonURLTooLong: {"The URL is too long for a key.",
 		"Raise limits.max-key-bytes."},
 	ReasonCredentials: {"The request has a cookie or other credentials, so its response may be meant for one user.",
-		"If the response is the same for everyone, list the cookie in the route's cookies.ignore (--ignore-cookie), or set credentials: strip there. " +
-			"If the origin marks only such responses as public, set share-public (--share-public). To cache it for each user, set credentials: key."},
+		"For a path that is the same for everyone, add a route with credentials: strip (--public-path). " +
+			"To cache a response for each user, set credentials: key."},
 	ReasonBypassCookie: {"The request has a cookie that the route's cookies.bypass names.",
 		"Requests without such a cookie use the cache."},
 	ReasonBypassHeader: {"The request has a header that the route's bypass-headers names.",
@@ -48,7 +48,7 @@ var advice = [ReasonCount]struct{ meaning, remedy string }{
 	ReasonOutdated: {"The request has waited for another client's response, which had expired, came from a former origin or has failed.",
 		"If this is frequent, have the origin send a max-age that is longer than its body takes."},
 	ReasonStatus: {"The response is a server error without a lifetime, or has a status that is not stored, such as 429 or one that the route's ttl.status turns off.",
-		"Caching resumes when the origin answers with another status. The route's ttl.status can give a server error a lifetime."},
+		"Caching resumes when the origin answers with another status."},
 	ReasonVary: {"The response has Vary: *, more than 64 names in Vary, or a coding that cannot be selected for other clients.",
 		"Have the origin list only the request headers that the response depends on in Vary."},
 	ReasonEventStream: {"The response is an event stream, or the request accepts nothing else.",

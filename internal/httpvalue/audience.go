@@ -26,6 +26,12 @@ func IsForEverybody(m Meta) bool {
 // shared it because it is public.
 func MayBeForCredentials(m Meta) bool { return m.Flags&(FlagPublic|FlagAnonymous) == FlagPublic }
 
+// IsNotFound reports whether a status says that the resource does not exist.
+func IsNotFound(status int) bool { return status == 404 || status == 410 }
+
+// IsRefusal reports whether a status says that the client lacks a permission, or has exceeded a limit.
+func IsRefusal(status int) bool { return status >= 401 && status <= 403 || status == 429 }
+
 // IsServerError reports whether a status is a 5xx.
 func IsServerError(status int) bool { return status >= http.StatusInternalServerError }
 

@@ -1,17 +1,9 @@
 package keystats
 
 import (
-	"cmp"
-	"iter"
+	"maps"
 	"math/bits"
-	"slices"
-	"time"
-
-	"github.com/cespare/xxhash/v2"
 )
-
-// assumedTTL is that of a route's responses until one has been stored.
-const assumedTTL = 2 * time.Minute
 
 // details are what only the busiest namespaces count. Their state's lock guards them.
 type details struct {
@@ -19,35 +11,17 @@ type details struct {
 
 	read, missed, changed               topList
 	missedTags, changedTags, blamedTags topList
-	passes, cookies                     topList
+	cookies                             topList
 
-	prefixes         []prefixChange // oldest first
-	lastTTL          time.Duration
-	expiries         expiries
-	query            queries
-	withoutAnalytics simulation
+	prefixes    []prefixChange // oldest first
+	expiries    expiries
+	query       queries
+	analytics   Comparison
+	directories map[string]Content
 }
 
 func newDetails(of *follower) *details {
-	return &details{query: queries{of: of}, withoutAnalytics: newSimulation(of, "cookies")}
-}
-
-func (d *details) simulations() iter.Seq[*follower] {
-	return func(yield func(*follower) bool) {
-		if yield(&d.withoutAnalytics.follower) && d.query.ignoring != nil {
-			yield(&d.query.ignoring.follower)
-		}
-	}
-}
-
-func (d *details) passed(key, reason string, cookies []string) {
-	d.passes.add(xxhash.Sum64String(reason), reason, 1)
-	for _, name := range cookies {
-		d.cookies.add(xxhash.Sum64String(name), name, 1)
-	}
-	if len(cookies) > 0 && !slices.ContainsFunc(cookies, func(name string) bool { return AnalyticsCookie(name) == "" }) {
-		d.withoutAnalytics.simulate(key, now(), cmp.Or(d.lastTTL, assumedTTL))
-	}
+	return &details{query: queries{of: of}, directories: map[string]Content{}}
 }
 
 // advance ends a period, and returns the recent rates.
@@ -60,13 +34,14 @@ func (d *details) advance(p periodEnd) *Details {
 	}{
 		{&d.read, &s.Keys.Read}, {&d.missed, &s.Keys.Missed}, {&d.changed, &s.Keys.Invalidated},
 		{&d.missedTags, &s.Tags.Missed}, {&d.changedTags, &s.Tags.Invalidated}, {&d.blamedTags, &s.MissesByTag},
-		{&d.passes, &s.Passes}, {&d.cookies, &s.Cookies},
+		{&d.cookies, &s.Cookies},
 	} {
 		*pair.to = pair.from.top(p.listLength, d.seconds)
 		pair.from.decay(p.decay)
 	}
 	s.Expiries = d.expiries.advance(p, d.seconds)
-	s.WithoutAnalytics = d.withoutAnalytics.advance(p, d.seconds)
+	s.Analytics = d.analytics
+	s.Directories = maps.Clone(d.directories)
 	s.Parameters, s.WithoutParameters = d.query.advance(p, d.seconds)
 	d.seconds *= p.decay
 	return s
@@ -76,9 +51,8 @@ func (d *details) advance(p periodEnd) *Details {
 type simulation struct {
 	follower
 
-	// These decay.
-	outcomes            counts
-	compared, differing float64
+	outcomes  counts // these decay
+	responses Comparison
 }
 
 func newSimulation(of *follower, setting string) simulation {
@@ -89,11 +63,8 @@ func (s *simulation) advance(p periodEnd, seconds float64) Simulation {
 	outcomes, _ := s.follower.advance(p)
 	s.outcomes.add(outcomes)
 	result := Simulation{Requests: rounded(s.outcomes.sum() / seconds), Hits: rounded(s.outcomes[CauseEvicted] / seconds)}
-	result.Compared = rounded(s.compared / seconds)
-	result.Differing = rounded(s.differing / seconds)
+	result.Responses = s.responses
 	s.outcomes.scale(p.decay)
-	s.compared *= p.decay
-	s.differing *= p.decay
 	return result
 }
 

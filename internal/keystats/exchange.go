@@ -23,10 +23,10 @@ const (
 func hex(n uint64) string { return strconv.FormatUint(n, 16) }
 
 func (st *state) followers() []*follower {
-	if st.details == nil {
+	if st.details == nil || st.details.query.ignoring == nil {
 		return []*follower{&st.keys}
 	}
-	return slices.AppendSeq([]*follower{&st.keys}, st.details.simulations())
+	return []*follower{&st.keys, &st.details.query.ignoring.follower}
 }
 
 // Outgoing returns this instance's loads since the last call. waiting reports that the causes of some

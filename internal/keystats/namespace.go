@@ -1,6 +1,7 @@
 package keystats
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -46,15 +47,13 @@ type state struct {
 	events    float64
 	misses    counts
 	estimated float64 // those of misses that were counted in periods with an estimate
-	unstored  float64
 }
 
 // Load is a call of the loader that has returned a result for a key.
 type Load struct {
-	Key  string
-	Tags []string
-	// Body is the value, without the head of an HTTP response. It is needed only if the key has a query.
-	Body string
+	Key                string
+	Tags               []string
+	Value, ContentType string
 	// TTL is how long Redis keeps the result, or 0 if it was not stored.
 	TTL time.Duration
 	// Absent reports that the key does not exist, or that its response is cached for absent-ttl.
@@ -118,29 +117,26 @@ func (n *Namespace) Loaded(l Load) {
 	}
 }
 
-func (st *state) missed(l *Load, hash uint64, at instant) {
-	st.events += missWeight
-	f := &st.keys
+func (n *Namespace) missed(l *Load, hash uint64, at instant) {
+	n.events += missWeight
+	f := &n.keys
 	last, isRecent := f.last(hash)
-	last.changed = max(last.changed, st.lastPrefixChange(l.Key))
-	tag, tagChanged := st.lastChanged(l.Tags)
+	last.changed = max(last.changed, n.lastPrefixChange(l.Key))
+	tag, tagChanged := n.lastChanged(l.Tags)
 	if last.loaded != 0 && tagChanged > last.loaded {
 		l.Cause = CauseInvalidated
 	}
-	if l.TTL <= 0 {
-		st.unstored++
-		if l.Cause == CauseUnknown && last.loaded == 0 {
-			l.Cause = CauseNew // it leaves no record, so all of its misses would be firsts
-		}
-	}
 	cause, weight := l.Cause, 1.0
-	if cause == CauseUnknown {
+	switch {
+	case l.TTL <= 0: // it has a cause of its own, so a Summary leaves it out
+		n.total[cmp.Or(cause, CauseNew)]++
+	case cause == CauseUnknown:
 		cause, weight = f.countMiss(hash, at, last, isRecent)
-	} else {
+	default:
 		f.current.exact[cause]++
 	}
 
-	d := st.details
+	d := n.details
 	if d == nil {
 		return
 	}
@@ -155,7 +151,6 @@ func (st *state) missed(l *Load, hash uint64, at instant) {
 		d.expiries.add(last, at, weight, l.Absent)
 	}
 	if l.TTL > 0 {
-		d.lastTTL = l.TTL
 		d.query.missed(l, at, cause == CauseUnknown)
 	}
 }
@@ -199,8 +194,8 @@ func (n *Namespace) Changed(frameKeys []string) {
 	}
 }
 
-// Passed counts a read through a route that was not cached. cookies are the names of those that caused it.
-func (n *Namespace) Passed(key, reason string, cookies []string) {
+// Passed counts a read through a route that its credentials have kept from the cache.
+func (n *Namespace) Passed(p Pass) {
 	if n == nil {
 		return
 	}
@@ -208,7 +203,7 @@ func (n *Namespace) Passed(key, reason string, cookies []string) {
 	defer n.mu.Unlock()
 	n.events += missWeight
 	if d := n.ensureDetails(); d != nil {
-		d.passed(key, reason, cookies)
+		d.passed(&n.keys, &p)
 	}
 }
 
@@ -266,7 +261,7 @@ func (st *state) dropDetails() {
 	if st.details == nil {
 		return
 	}
-	for f := range st.details.simulations() {
+	for _, f := range st.followers()[1:] {
 		f.release()
 	}
 	st.forgetPrefixes(0)
@@ -290,7 +285,7 @@ func (st *state) isUnused() bool { return st.owner == nil && len(st.keys.sample)
 
 func (st *state) advance(p periodEnd) {
 	misses, isEstimate := st.keys.advance(p)
-	if st.details == nil && st.sampler.budget.followers.Load() > maxFollowers+3*MaxDetailed { // each of the busiest has up to three
+	if st.details == nil && st.sampler.budget.followers.Load() > maxFollowers+2*MaxDetailed { // each of the busiest has up to two
 		st.keys.release()
 	}
 	st.keys.admit(st.details != nil)
@@ -306,7 +301,7 @@ func (st *state) advance(p periodEnd) {
 		st.summary.Store(nil)
 		st.misses = counts{}
 		st.seconds, st.events = 0, 0
-		st.estimated, st.unstored = 0, 0
+		st.estimated = 0
 		return
 	}
 
@@ -322,7 +317,7 @@ func (st *state) advance(p periodEnd) {
 	st.summary.Store(summary)
 
 	st.misses.scale(p.decay)
-	for _, n := range []*float64{&st.seconds, &st.events, &st.estimated, &st.unstored} {
+	for _, n := range []*float64{&st.seconds, &st.events, &st.estimated} {
 		*n *= p.decay
 	}
 }
@@ -337,6 +332,5 @@ func (st *state) summarize() *Summary {
 			Evicted:     rate(st.misses[CauseEvicted]),
 		},
 		Estimated: st.estimated > negligible*st.misses.sum(),
-		Unstored:  rate(st.unstored),
 	}
 }

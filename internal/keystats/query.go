@@ -11,13 +11,13 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/keytext"
 )
 
 const (
 	maxParameters         = 16 // counted in a namespace, and examined in a key
 	maxParameterNameBytes = 64
-	maxComparedBytes      = 16 << 10
 	// recurrenceTime is the age from which a value counts as recurring. A time in seconds never reaches it.
 	recurrenceTime = 2 * time.Second
 	// A parameter is suspected after minParameterReads, if less than maxRecurring of them had a recurring
@@ -162,22 +162,27 @@ func (q *queries) missed(l *Load, at instant, mayBeNew bool) {
 	if affected {
 		key := path + "?" + strings.Join(kept, "&") + rest
 		q.ignoring.simulate(key, at, l.TTL)
-		q.compare(key, l.Body, at)
+		if q.ignoring.responses.Unequal == 0 { // one difference settles it
+			q.compare(key, l)
+		}
 	}
 }
 
-// compare counts whether the keys that would share an entry have had the same body.
-func (q *queries) compare(key, body string, at instant) {
-	s, recent := q.ignoring, &q.of.sampler.recent
-	hash := ^s.hash(key)
-	digest := instant(xxhash.Sum64String(body[:min(len(body), maxComparedBytes)]) >> 1)
-	if last := recent.get(hash); last.loaded != 0 {
-		s.compared++
-		if last.expires != digest {
-			s.differing++
-		}
+// compare notes whether the keys that would share an entry have had the same response. Errors are alike
+// for any request, so they count against that.
+func (q *queries) compare(key string, l *Load) {
+	s := q.ignoring
+	r := httpvalue.Response{Body: l.Value}
+	if l.ContentType == httpvalue.ContentType {
+		r, _ = httpvalue.Parse(l.Value)
 	}
-	recent.merge(hash, record{loaded: at, expires: digest}) // no key has this slot, so its expiry is free for the digest
+	if l.Absent || r.Status >= 300 {
+		r.Body = l.Key
+	}
+	digest := NewDigest(r.Status, r.Header())
+	_, _ = digest.WriteString(l.ContentType)
+	_, _ = digest.WriteString(r.Body)
+	s.responses.add(&q.of.sampler.recent, ^s.hash(key), l.Key, digest.Sum64())
 }
 
 // advance returns the suspects, and what ignoring them would achieve.

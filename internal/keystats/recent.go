@@ -39,7 +39,10 @@ func (t *recentKeys) get(hash uint64) record {
 	return shard.slots[j].record
 }
 
-func (t *recentKeys) merge(hash uint64, r record) {
+func (t *recentKeys) merge(hash uint64, r record) { t.update(hash, r.merged) }
+
+// update gives change the zero record if the slot has another key.
+func (t *recentKeys) update(hash uint64, change func(record) record) {
 	i, j := position(hash)
 	shard := &t[i]
 	shard.mu.Lock()
@@ -47,10 +50,11 @@ func (t *recentKeys) merge(hash uint64, r record) {
 	if shard.slots == nil {
 		shard.slots = new([recentSlotsInShard]recentSlot)
 	}
-	if old := shard.slots[j]; old.hash == hash {
-		r = r.merged(old.record)
+	var old record
+	if shard.slots[j].hash == hash {
+		old = shard.slots[j].record
 	}
-	shard.slots[j] = recentSlot{hash, r}
+	shard.slots[j] = recentSlot{hash, change(old)}
 }
 
 // renew corrects the record of a key that Redis has for ttl more. It assumes that the TTL is the same as before.

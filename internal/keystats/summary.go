@@ -2,6 +2,7 @@ package keystats
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -10,11 +11,10 @@ import (
 // Summary describes about the last minute of a namespace. Its numbers are events per second. It is
 // immutable, and instances of different releases exchange it as JSON.
 type Summary struct {
+	// Misses are those whose results were stored.
 	Misses Misses `json:"misses,omitzero"`
 	// Estimated reports that the causes of some misses were estimated from a sample.
 	Estimated bool `json:"estimated,omitempty"`
-	// Unstored counts the misses whose results were not stored in Redis.
-	Unstored float64 `json:"unstored,omitempty"`
 	// Details is nil unless the namespace is among the busiest of an instance.
 	Details *Details `json:"details,omitempty"`
 }
@@ -29,11 +29,12 @@ type Details struct {
 	// Parameters has the query parameters that are for tracking, or whose values do not recur.
 	Parameters        List       `json:"parameters,omitempty"`
 	WithoutParameters Simulation `json:"withoutParameters,omitzero"`
-	// Passes has the reasons for which routes did not cache reads.
-	Passes List `json:"passes,omitempty"`
-	// Cookies has the names of the cookies that caused passes.
-	Cookies          List       `json:"cookies,omitempty"`
-	WithoutAnalytics Simulation `json:"withoutAnalytics,omitzero"`
+	// Cookies has the names of the cookies that caused passes. Analytics compares the responses to requests
+	// that had only well-known ones.
+	Cookies   List       `json:"cookies,omitempty"`
+	Analytics Comparison `json:"analytics,omitzero"`
+	// Directories has the first segments of the paths that were requested with credentials.
+	Directories map[string]Content `json:"directories,omitempty"`
 }
 
 // Misses are by cause.
@@ -65,11 +66,9 @@ type Item struct {
 
 // Simulation counts the misses that another setting would affect, and those of them that would be hits.
 type Simulation struct {
-	Requests float64 `json:"requests"`
-	Hits     float64 `json:"hits"`
-	// Compared counts the bodies that were compared with the one that the hit would have served.
-	Compared  float64 `json:"compared,omitempty"`
-	Differing float64 `json:"differing,omitempty"`
+	Requests  float64    `json:"requests"`
+	Hits      float64    `json:"hits"`
+	Responses Comparison `json:"responses,omitzero"`
 }
 
 // firstAgeBound ends the first bucket of Expiries.Ages. Each further bound is twice the one before.
@@ -107,18 +106,6 @@ func (e *Expiries) Typical() (ttl, age time.Duration) {
 	return 0, 0
 }
 
-// AvoidedWith returns the share of these misses that a longer TTL would avoid. A key is loaded once per
-// TTL and the wait for its next read, and that wait stays the same.
-func (e *Expiries) AvoidedWith(longer time.Duration) (share float64) {
-	ttl, _ := e.Typical()
-	for bucket, n := range e.Ages {
-		if age := max(ageOf(bucket), ttl); n > 0 {
-			share += n / e.count() * (1 - age.Seconds()/(age+longer-ttl).Seconds())
-		}
-	}
-	return share
-}
-
 // Plus returns the summary of two instances.
 func (s Summary) Plus(t Summary) Summary {
 	s.Misses = Misses{
@@ -128,7 +115,6 @@ func (s Summary) Plus(t Summary) Summary {
 		Evicted:     s.Misses.Evicted + t.Misses.Evicted,
 	}
 	s.Estimated = s.Estimated || t.Estimated
-	s.Unstored += t.Unstored
 	if s.Details != nil && t.Details != nil {
 		s.Details = new(s.Details.plus(t.Details))
 	} else {
@@ -148,14 +134,17 @@ func (s Details) plus(t *Details) Details {
 	s.MissesByTag = s.MissesByTag.merged(t.MissesByTag, sum)
 	s.Parameters = s.Parameters.merged(t.Parameters, sum)
 	s.WithoutParameters = s.WithoutParameters.plus(t.WithoutParameters)
-	s.Passes = s.Passes.merged(t.Passes, sum)
 	s.Cookies = s.Cookies.merged(t.Cookies, sum)
-	s.WithoutAnalytics = s.WithoutAnalytics.plus(t.WithoutAnalytics)
+	s.Analytics = s.Analytics.plus(t.Analytics)
+	s.Directories = maps.Collect(maps.All(s.Directories))
+	for name, content := range t.Directories {
+		s.Directories[name] = max(s.Directories[name], content)
+	}
 	return s
 }
 
 func (s Simulation) plus(t Simulation) Simulation {
-	return Simulation{s.Requests + t.Requests, s.Hits + t.Hits, s.Compared + t.Compared, s.Differing + t.Differing}
+	return Simulation{s.Requests + t.Requests, s.Hits + t.Hits, s.Responses.plus(t.Responses)}
 }
 
 func (r Ranking) plus(other Ranking) Ranking {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/cocache/cocache/internal/cause"
 )
 
 const (
@@ -31,6 +33,17 @@ const (
 	Canceled                     // the loader or the client stopped waiting
 )
 
+// String describes the outcome of a request that has failed.
+func (o Outcome) String() string {
+	switch o {
+	case Failed:
+		return "no response"
+	case TimedOut, Canceled:
+		return "no response in time"
+	}
+	return fmt.Sprint("status ", int(o))
+}
+
 // Recorder counts the requests of one namespace.
 type Recorder interface {
 	Request(origin string, outcome Outcome, took time.Duration)
@@ -43,6 +56,21 @@ type Call struct {
 
 	mu   sync.Mutex
 	open []*Request // guarded by mu; oldest first, including those that a deadline has ended
+
+	failedOrigin string    // guarded by mu; see Blame
+	failure      Outcome   // guarded by mu
+	failedAt     time.Time // guarded by mu
+}
+
+// Blame marks the error of a call with its last request that got no response or an error status. A loader that has
+// gone on with a successful request has coped with that.
+func (c *Call) Blame(err error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.failedOrigin == "" {
+		return err
+	}
+	return cause.Mark(err, cause.OriginError.With(c.failedOrigin+" "+c.failure.String()))
 }
 
 type callKey struct{}
@@ -98,6 +126,12 @@ func (r *Request) End(ctx context.Context, status int, err error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if outcome == Failed || outcome == TimedOut || outcome >= 400 {
+		c.failedOrigin, c.failure = r.origin, outcome
+		c.failedAt = r.began.Add(took)
+	} else if outcome != Canceled && !r.began.Before(c.failedAt) {
+		c.failedOrigin = ""
+	}
 	if overdue {
 		r.took = took
 	} else if i := slices.Index(c.open, r); i >= 0 {

@@ -243,6 +243,7 @@ type core struct {
 	log   *slog.Logger
 
 	keyStats *keystats.Namespace // may be nil
+	causes   causeObserver       // may be nil
 
 	tiers   *coherence.Namespace
 	stamps  *stamp.Table   // of tiers
@@ -368,6 +369,7 @@ func (c *Cache) open(ctx context.Context, o Options) error {
 	c.core = &core{name: o.Name, l1: o.L1, log: o.Logger.With("namespace", o.Name)}
 	c.tagL1, _ = o.L1.(TagL1)
 	c.keyStats = keyStatsOf(o.Observer)
+	c.causes, _ = o.Observer.(causeObserver)
 	c.tiers = coherence.New(coherence.Options{Node: o.Node, L1: o.L1, TagL1: c.tagL1, Feed: o.Feed,
 		Registry: &cmp.Or(o.Group, new(Group)).registry, Log: c.log, OnRetry: c.counts.retry, KeyStats: c.keyStats}, c.rules)
 	c.tiers.Share(o.Region) // before Join, which may queue a sweep

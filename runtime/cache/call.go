@@ -40,7 +40,11 @@ func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
 		}
 		return l.Err == nil
 	}
+	began := c.l2.Now()
 	err := c.limiter.Acquire(ctx)
+	if c.causes != nil {
+		c.causes.Queued(c.l2.Now().Sub(began))
+	}
 	if err != nil {
 		reject(loads, err)
 	}
@@ -246,6 +250,7 @@ func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
 	switch {
 	case err == nil:
 		l.noStore = res.NoStore
+		l.ownTTL = res.TTL != 0
 		l.absentTTL = entryrules.UsesAbsentTTL(res, l.value.Body)
 		l.track(res.Tags, inputs.Dependencies())
 		l.Lookup = Lookup{Kind: kindOf(l.value.State), Source: FromLoader, Value: l.value.Body.Payload,

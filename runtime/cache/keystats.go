@@ -3,8 +3,7 @@ package cache
 // This file tells the service's samples of keys about loads (package internal/keystats).
 
 import (
-	"strings"
-
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/keystats"
 )
@@ -25,26 +24,15 @@ func (l *load) sampleLoad() {
 	_, isRemote := l.callerLoader.(clientLoader)
 	load := keystats.Load{Key: l.key, Tags: l.tags, Missed: l.mode == modeGet, Announced: isRemote || l.mode == modeReload}
 	load.Absent = l.Lookup.Kind == Absent || l.absentTTL
-	if l.Lookup.StoredL1 {
+	if l.Lookup.StoredL1 && httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind == httpvalue.Complete {
 		load.TTL = l.Lookup.TTL
 	}
-	if strings.Contains(l.key, "?") {
-		load.Body = bodyOf(&l.Lookup)
-	}
+	load.Value, load.ContentType = l.Lookup.Value, l.Lookup.ContentType
 	switch {
 	case l.grace.found, l.grace.replaces:
 		load.Cause = keystats.CauseExpired
-	case l.reclaims > 0:
+	case l.reclaims > 0, l.Lookup.cause == cause.Invalidated:
 		load.Cause = keystats.CauseInvalidated
 	}
 	l.keyStats.Loaded(load)
-}
-
-// bodyOf leaves out the head of an HTTP response, whose date differs between equal responses.
-func bodyOf(found *Lookup) string {
-	if found.ContentType != httpvalue.ContentType {
-		return found.Value
-	}
-	r, _ := httpvalue.Parse(found.Value)
-	return r.Body
 }

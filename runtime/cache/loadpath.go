@@ -27,6 +27,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
@@ -459,6 +460,7 @@ func (c *Cache) fill(loads []*load) {
 		if l.afterFill != nil {
 			l.afterFill()
 		}
+		l.because(l.causeOfFill())
 		l.sampleLoad()
 		l.fitLoaded()
 		l.finish(l.Lookup, l.Err)
@@ -473,6 +475,9 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 		l.refreshFilled(reply, err)
 	}
 	l.recordFill(reply, err)
+	if err != nil {
+		l.because(cause.FillFailed)
+	}
 	if err != nil || !reply.Stored {
 		l.Lookup.Degraded, l.outdated = FillRefused, reply.Outdated
 		l.storeDegraded()

@@ -3,6 +3,7 @@ package cache
 import (
 	"time"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/policy"
@@ -110,4 +111,6 @@ type Lookup struct {
 	Waited bool
 	// StoredL1: this read, or the one it joined, filled L1.
 	StoredL1 bool
+
+	cause cause.Cause // of the load; see causes.go
 }

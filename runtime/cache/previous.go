@@ -5,6 +5,7 @@ package cache
 import (
 	"context"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -30,6 +31,7 @@ func (c *Cache) checkPrevious(ctx context.Context, loads []*load) {
 		c.verifier.Verify(ctx, replies)
 		if r := &replies[0]; r.Err != nil || r.Reading.Kind == l1.Obsolete && !r.Reading.Renewed {
 			l.refuseFill()
+			l.because(cause.Invalidated)
 		}
 	}
 }

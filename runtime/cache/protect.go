@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/internal/origin"
 	"github.com/cocache/cocache/runtime/loader"
@@ -33,6 +34,7 @@ func (c *Cache) protectOrigin(loads []*load) []*load {
 	c.counts.suppressed.CircuitOpen.Add(uint64(len(loads)))
 	for _, l := range loads {
 		l.Err = err
+		l.because(cause.CircuitOpen)
 	}
 	c.fill(loads)
 	return nil

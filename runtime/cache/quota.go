@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -47,6 +48,9 @@ func (c *Cache) reserveGrowth(op Op, growth int64) error {
 	err := c.reserve(growth)
 	if err != nil {
 		c.counts.write(op, false, nil)
+		if c.causes != nil {
+			c.causes.Cause(cause.Refused.With(storageQuota))
+		}
 	}
 	return err
 }

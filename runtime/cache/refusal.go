@@ -5,6 +5,7 @@ package cache
 import (
 	"context"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/policy"
@@ -12,7 +13,11 @@ import (
 
 // overQuota reports whether Options.Reserve refuses the loaded result.
 func (l *load) overQuota() bool {
-	return l.reserve != nil && l.value.TTL != policy.Off && l.reserve(l.sizeOf(l.key, l.value)) != nil
+	isOver := l.reserve != nil && l.value.TTL != policy.Off && l.reserve(l.sizeOf(l.key, l.value)) != nil
+	if isOver {
+		l.because(cause.Setting.With(storageQuota))
+	}
+	return isOver
 }
 
 // refuseFill keeps a loaded result out of L1. Its callers still get it.

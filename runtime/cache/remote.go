@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
@@ -114,6 +115,9 @@ func (r *Remote) GetOrLease(ctx context.Context, key string, o LeaseOptions) (Gr
 	}
 	if grant.Bypass != NotDegraded {
 		r.counts.Bypassed.Add(1)
+		l.because(cause.Bypass.With(grant.Bypass.String()))
+	} else if l.Err == nil {
+		l.because(cause.Missing)
 	}
 	l.refreshIfDue(ctx)
 	c.recordRead(&l.Item, time.Since(began))

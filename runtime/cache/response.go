@@ -26,7 +26,7 @@ func (found Lookup) Content(c policy.Codec) (Lookup, error) {
 		return Lookup{}, loader.Failf("%v", err)
 	case r.Kind != httpvalue.Complete:
 		return Lookup{}, loader.Failf("the response depends on the request's headers or cannot be cached; read it through a route")
-	case r.Status == 404 || r.Status == 410:
+	case httpvalue.IsNotFound(r.Status):
 		found.Kind, found.Value, found.ContentType, found.Derived = Absent, "", "", nil
 		return found, nil
 	case r.Status > 299:

@@ -128,6 +128,7 @@ type load struct {
 	noStore   bool
 	keepsOld  bool   // the result is an origin's failure, so the entry that it would replace stays
 	absentTTL bool   // absent-ttl decides how long the result is cached
+	ownTTL    bool   // the loader has chosen the TTL
 	shortened bool   // an input expires before the result would
 	overdue   bool   // the call exceeded loads.timeout: only the leader gets the result
 	outdated  bool   // L1 refused the value's version

@@ -116,6 +116,10 @@ func (c *Cache) recordRead(item *Item, took time.Duration) {
 
 // CountRead counts the outcome of a read. Call it only with Options.CallerCountsReads.
 func (c *Cache) CountRead(found *Lookup, err error) {
+	CountReadAs(c, found, err, func(why string) string { return why })
+}
+
+func (c *Cache) countOutcome(found *Lookup, err error) {
 	if err != nil {
 		c.counts.readErrors.Add(1)
 	} else {

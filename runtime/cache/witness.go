@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
@@ -220,11 +221,16 @@ func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 	if err == nil {
 		journal, err = c.tagL1.JournalSince(ctx, tagged[0].bookmark)
 	}
+	why := cause.Invalidated
+	if err != nil {
+		why = cause.FillFailed
+	}
 	c.logUntracked(err)
 	for _, l := range tagged {
 		l.basis.witnesses = l.value.Body.Validity.Witnesses.List()
 		if slices.ContainsFunc(l.tags, journal.Contains) {
 			l.refuseFill()
+			l.because(why)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/totals"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/problem"
@@ -26,6 +27,11 @@ type Accounts interface {
 // Owned is implemented by a Handle whose namespace has shares of the instance.
 type Owned interface {
 	Shares() *owner.Shares
+}
+
+// RefusalCounter is implemented by a Handle whose namespace counts the requests that each limit refuses.
+type RefusalCounter interface {
+	Refused(setting string)
 }
 
 // findAccount sets the accounts for a tenant, or for the operator if its name is empty.
@@ -92,6 +98,9 @@ func (r *Request[N]) TakeKeys(limit *tenant.Quota, kind account.Operation, keys 
 		err = r.account.TakeKeys(kind, keys)
 	}
 	if err != nil {
+		if counter, ok := r.latest.(RefusalCounter); ok {
+			counter.Refused(cmp.Or(account.SettingOf(err), totals.NamespaceRateLimit))
+		}
 		r.delayRefusal(err)
 		return err
 	}

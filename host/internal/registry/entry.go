@@ -19,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/cache"
@@ -42,6 +43,8 @@ type entry struct {
 	l1        *l1.Namespace // nil for a join
 	counters  figures.Recorder
 	keyStats  *keystats.Namespace // nil unless it is a cache
+	causes    cause.Counter
+	queued    atomic.Int64 // the time.Duration that loads have waited for slots
 	origins   origins.Meter
 	responses responses
 	passes    httpcache.Passes
@@ -87,7 +90,10 @@ func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
 	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), openedAt: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
 	e.passes.Origins = &e.origins
-	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(e.counters.InflightLimited)
+	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(func() {
+		e.counters.InflightLimited()
+		e.causes.Add(cause.Refused.With("limits.max-inflight-bytes"))
+	})
 	if ns.Join == nil {
 		e.node = wire.NewNodeID()
 		if !e.kind.Sole() {

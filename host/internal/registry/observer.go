@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/service/totals"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/keystats"
 )
@@ -29,4 +31,23 @@ func (o observer) KeyStats() *keystats.Namespace { return o.entry.keyStats }
 // Invalidated implements invalidation.Observer.
 func (o observer) Invalidated(ctx context.Context, kind invalidation.Kind, names []string) {
 	o.entry.registry.opts.Invalidations.Record(ctx, o.entry.name, kind, names...)
+}
+
+// Cause makes the cache name the causes of its reads.
+func (o observer) Cause(c cause.Cause) { o.entry.causes.Add(c) }
+
+// Queued belongs with Cause.
+func (o observer) Queued(took time.Duration) { o.entry.queued.Add(int64(took)) }
+
+// Refused implements access.RefusalCounter.
+func (v *Version) Refused(setting string) { v.entry.causes.Add(cause.Refused.With(setting)) }
+
+// Causes returns why the recent reads were not hits.
+func (v *Version) Causes() cause.Counts { return v.entry.causes.Recent() }
+
+// Answers returns what the namespace's figures lack, since it was opened.
+func (v *Version) Answers() totals.Answers {
+	e := v.entry
+	return totals.Answers{NotFound: e.responses.notFound.Load(), Refusals: e.responses.refusals.Load(),
+		WaitMicroseconds: uint64(time.Duration(e.queued.Load()).Microseconds())}
 }

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -13,8 +15,9 @@ var statusClasses = [...]string{"1xx", "2xx", "3xx", "4xx", "5xx"}
 
 // responses counts what the routes of a namespace have answered.
 type responses struct {
-	byClass     [len(statusClasses)]atomic.Uint64
-	limitNotice notice.Notice
+	byClass            [len(statusClasses)]atomic.Uint64
+	notFound, refusals atomic.Uint64 // the latter without those of the service's own limits
+	limitNotice        notice.Notice
 
 	mu      sync.Mutex
 	byLimit map[string]uint64 // guarded by mu
@@ -43,6 +46,11 @@ func (e *entry) countResponse(status int, limit string) {
 	r := &e.responses
 	r.byClass[min(status/100, len(r.byClass))-1].Add(1)
 	if limit == "" {
+		if httpvalue.IsNotFound(status) {
+			r.notFound.Add(1)
+		} else if httpvalue.IsRefusal(status) {
+			r.refusals.Add(1)
+		}
 		return
 	}
 	if r.limitNotice.Due() { // the client is not told which limit it was
@@ -67,6 +75,9 @@ func (v *View) CountResponse(namespace string, status int, limit string) {
 	}
 	if e != nil {
 		e.countResponse(status, limit)
+		if limit != "" {
+			e.causes.Add(cause.Refused.With(limit))
+		}
 		e.released.Store(true) // so that it is not Quiet
 	}
 }

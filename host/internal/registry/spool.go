@@ -229,6 +229,12 @@ func (s *spool) restore(cfg *config.Config, name string, paths []string) {
 	})
 }
 
+// Definition returns the settings of a namespace, which need not be open.
+func (r *Registry) Definition(storage string) config.Namespace {
+	ns, _ := r.definitionOf(r.View().Config, storage)
+	return ns
+}
+
 // definitionOf reports false for a namespace of a deleted tenant. Any other one may be served by other instances.
 // If this one has no definition of it, it counts as a versioned cache, whose invalidations keep the versions.
 func (r *Registry) definitionOf(cfg *config.Config, name string) (_ config.Namespace, exists bool) {

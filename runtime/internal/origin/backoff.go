@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/stamp"
 )
@@ -51,7 +52,7 @@ func (b *Backoff) Check(key string, current stamp.Stamp) error {
 	if retry := retryOf(f.err); retry != nil {
 		updated := *retry
 		updated.After = left
-		return &updated
+		return cause.Mark(&updated, cause.Of(f.err))
 	}
 	return f.err
 }

@@ -18,6 +18,9 @@ import (
 func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
 	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
+	if m.isVariant && (m.found.Source == cache.FromLoader || m.verdict == httploader.Mismatch) {
+		x.noteVariant(m.entry)
+	}
 	if x.awaitedRoom && (m.verdict != httploader.Usable || m.isAnswered()) && !x.isHandler {
 		x.w.Holder().Drop() // the entry has gone meanwhile
 	}
@@ -31,6 +34,7 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 func (x *exchange) answer(ctx context.Context, want cache.Want, m *match, fwd string, err error) *problem.Problem {
 	switch {
 	case m.receiver.isStreaming():
+		x.load = new(m.found)
 		return x.countPass(ctx, m.streamReason(), err, m.receiver.wait)
 	case m.private != nil && x.isHandler:
 		return x.serveOwnValue(ctx, want, m, fwd)
@@ -101,13 +105,13 @@ func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *
 	x.detached = true // a load has its own copy of the request, and calls no receiver after Fill.Finish
 	if x.isHandler {
 		unwrap(&m.found, m.entry)
-		x.cache.CountRead(&m.found, nil)
+		cache.CountReadAs(x.cache, &m.found, nil, x.revise)
 		return x.w.WriteValue(m.key, m.found, status)
 	}
 	if m.isOwnLoad() {
 		x.countUnlisted(m.entry)
 	}
-	x.cache.CountRead(&m.found, nil)
+	cache.CountReadAs(x.cache, &m.found, nil, x.revise)
 	x.serveEntry(m, status)
 	return nil
 }

@@ -27,13 +27,13 @@ const (
 	passesRemembered = 1024
 )
 
-// cause describes what a nameCounts counts.
-type cause struct{ names, effect, remedy string }
+// nameKind describes what a nameCounts counts.
+type nameKind struct{ names, effect, remedy string }
 
 var (
-	cookiePasses = cause{"cookies", "passes",
+	cookiePasses = nameKind{"cookies", "passes",
 		"list those that the origin does not need in the route's cookies.ignore, or start the proxy with --ignore-cookie; never list a session cookie"}
-	unlistedMisses = cause{"headers", "misses",
+	unlistedMisses = nameKind{"headers", "misses",
 		"list those that never change a response in the route's harmless-headers, or start the proxy with --harmless-header"}
 )
 
@@ -59,7 +59,6 @@ func (x *exchange) countCookies(reason httploader.Reason) {
 	if reason == httploader.ReasonCredentials {
 		names = httploader.CredentialCookies(&x.request)
 	}
-	x.passes.KeyStats.Passed(x.request.Key(), reason.String(), names)
 	route := x.w.RouteName()
 	if toLog := x.cookies.count(route, names); toLog != "" {
 		x.log.Warn("cookies cause most of the route's passes to the origin, because they count as credentials; "+cookiePasses.remedy,
@@ -101,7 +100,7 @@ func (c *nameCounts) count(route string, names []string) (toLog string) {
 }
 
 // explanation returns a further line that names the routes where the names are the main cause, or "".
-func (c *nameCounts) explanation(of cause) string {
+func (c *nameCounts) explanation(of nameKind) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var clauses []string

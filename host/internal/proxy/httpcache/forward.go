@@ -56,6 +56,7 @@ func (x *exchange) send(ctx context.Context, out *http.Request) (*httploader.Res
 	resp, err := httploader.SendFor(ctx, &x.request, out, x.target)
 	if _, ofOrigin := errors.AsType[*loader.Error](err); ofOrigin && x.r.Context().Err() == nil {
 		x.failed(x.w.LoadContext(), x.request.Key(), call.Annotate(err))
+		err = call.Blame(err)
 	} else if err == nil && resp.StatusCode >= http.StatusInternalServerError {
 		x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the response has status %d", resp.StatusCode))
 	} else if err == nil {
@@ -125,6 +126,9 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 				stopWatching = x.w.WatchStream(func() { cancel(errStreamEnded) })
 			}
 			x.relayed = watch(ctx, resp.Response)
+			if reason == httploader.ReasonCredentials {
+				x.relayed.examine(resp.Header)
+			}
 			if reason != httploader.Cacheable { // otherwise the load is still running, and the reason is not yet known
 				x.countReason()
 			}

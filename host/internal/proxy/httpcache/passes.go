@@ -1,13 +1,17 @@
 package httpcache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"net/http"
 	"sync/atomic"
 
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/outbound"
@@ -17,7 +21,7 @@ import (
 
 // Passes counts the requests whose responses were not cached. All versions of a namespace share it.
 type Passes struct {
-	// KeyStats is told of each read that passes. It may be nil.
+	// KeyStats is told of each read that passes because of its credentials. It may be nil.
 	KeyStats *keystats.Namespace
 	// Origins records the requests that are sent outside a load. It may be nil.
 	Origins outbound.Recorder
@@ -45,6 +49,7 @@ func (p *Passes) Snapshot() (counts map[string]uint64) {
 func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, loadErr error, answer func() error) (refused *problem.Problem) {
 	x.uncounted = reason
 	x.w.NotCached(reason)
+	var err error
 	defer func() { // answer panics to abort a response
 		r := x.relayed
 		if r == nil && isGone(refused) {
@@ -57,15 +62,32 @@ func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, load
 				x.failed(x.w.LoadContext(), x.request.Key(), loader.Failf("the origin's response broke off: %v", r.broken))
 			}
 		}
-		switch {
-		case reason == httploader.ReasonMethod:
-		case refused != nil && refused.Status >= http.StatusInternalServerError, r != nil && r.failed():
-			x.cache.CountRead(&cache.Lookup{}, errOriginFailed)
-		default:
-			x.cache.CountRead(&cache.Lookup{Kind: cache.Value, Source: cache.FromLoader}, nil)
+		if reason != httploader.ReasonMethod {
+			x.countPassedRead(reason, err, refused)
 		}
 	}()
-	return problemOf(ctx, answer())
+	err = answer()
+	return problemOf(ctx, err)
+}
+
+// countPassedRead counts the read of a pass. err is why it has no response, and refused is the answer to that.
+func (x *exchange) countPassedRead(reason httploader.Reason, err error, refused *problem.Problem) {
+	r := x.relayed
+	if refused != nil && refused.Status >= http.StatusInternalServerError {
+		x.cache.CountRead(&cache.Lookup{}, err)
+		return
+	}
+	var failure error
+	if r != nil && r.failed() {
+		failure = errOriginFailed
+	}
+	found := *cmp.Or(x.load, &cache.Lookup{})
+	found.Kind, found.Source = cache.Value, cache.FromLoader
+	found.Grace = cache.NoGrace
+	cache.CountReadAs(x.cache, &found, failure, func(ofLoad cause.Cause) cause.Cause { return x.causeOfPass(reason, ofLoad) })
+	if r != nil && reason == httploader.ReasonCredentials {
+		x.sampleCredentials(r)
+	}
 }
 
 // countReason counts the reason of a pass once. A stream counts when it begins.
@@ -86,9 +108,15 @@ var errOriginFailed = errors.New("the origin failed")
 // relayed is the outcome of a response that was passed on. It also stands in for that response's body.
 type relayed struct {
 	io.ReadCloser
-	ctx    context.Context // ends when the client leaves, or the listener ends the stream
-	status int
-	broken error // why the origin's body ended early
+	ctx     context.Context // ends when the client leaves, or the listener ends the stream
+	status  int
+	broken  error // why the origin's body ended early
+	isWhole bool
+
+	// Set by examine.
+	isPersonal bool
+	content    keystats.Content
+	digest     *xxhash.Digest // may be nil
 }
 
 // watch replaces the body of resp, unless that is an upgraded connection.
@@ -102,6 +130,10 @@ func watch(ctx context.Context, resp *http.Response) *relayed {
 
 func (r *relayed) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
+	if r.digest != nil {
+		_, _ = r.digest.Write(p[:n])
+	}
+	r.isWhole = err == io.EOF
 	if err != nil && err != io.EOF && r.ctx.Err() == nil && !isOfClient(err) {
 		r.broken = err
 	}

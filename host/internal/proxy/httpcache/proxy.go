@@ -37,6 +37,7 @@ type Proxy struct {
 	passes    *Passes
 	cookies   nameCounts // that cause passes
 	unlisted  nameCounts // headers that cause misses; see countUnlisted
+	values    headerValues
 	isHandler bool
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 
@@ -145,6 +146,11 @@ type exchange struct {
 	// uncounted is the reason of a pass whose response has not yet begun.
 	uncounted httploader.Reason
 
+	// For the cause of the read.
+	load         *cache.Lookup // of a streamed response; may be nil
+	manyVariants string        // see noteVariant
+	overridesTTL bool
+
 	detached bool // see Client.Detached
 
 	// See serveWithoutRoom.
@@ -175,6 +181,7 @@ var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
 func (x *exchange) serve(o *httploader.Route, want cache.Want) *problem.Problem {
 	r, ctx := x.r, x.r.Context()
+	x.overridesTTL = o.TTL.Override > 0
 	switch {
 	case !x.request.Valid():
 		return problem.InvalidRequest("the request target must not contain spaces or control characters")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
@@ -33,12 +34,12 @@ func (p *Proxy) GetAll(ctx context.Context, keys []string) []cache.Item {
 		item := &items[i]
 		switch {
 		case states[i] == itemFound:
-			item.Lookup, item.Err = p.finish(ctx, item.Lookup, item.Err)
+			item.Lookup, item.Err = p.finish(ctx, item.Lookup, httploader.Cacheable, item.Err)
 		case room < 0:
 		case states[i] == itemOutdated:
 			r, _ := p.loader.PlainRequest(key)
 			found, err := p.readOrigin(ctx, &r, nil)
-			item.Lookup, item.Err = p.finish(ctx, found, err)
+			item.Lookup, item.Err = p.finish(ctx, found, httploader.ReasonOutdated, err)
 		default:
 			item.Lookup, item.Err = p.Get(ctx, key)
 			if !buffers.Count(ctx, len(item.Lookup.Value)) {
@@ -97,16 +98,22 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 
 // Read implements directory.Reader.
 func (p *Proxy) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
-	found, err := p.readPlain(ctx, key, want)
-	return p.finish(ctx, found, err)
+	var reason httploader.Reason
+	found, err := p.readPlain(ctx, key, want, &reason)
+	return p.finish(ctx, found, reason, err)
 }
 
 // finish counts a read, and removes gzip from a response whose origin has only that coding. A Redis
 // client or another loader gets no headers, and could not tell that the body has one.
-func (p *Proxy) finish(ctx context.Context, found cache.Lookup, err error) (cache.Lookup, error) {
+func (p *Proxy) finish(ctx context.Context, found cache.Lookup, reason httploader.Reason, err error) (cache.Lookup, error) {
 	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
 	unwrap(&found, entry)
-	p.cache.CountRead(&found, err)
+	cache.CountReadAs(p.cache, &found, err, func(c cause.Cause) cause.Cause {
+		if c == cause.Unfilled && found.Source == cache.FromLoader { // see lookupOfOwn
+			return cause.NotCached.With(reason.String())
+		}
+		return c
+	})
 	if err != nil || p.isHandler {
 		return found, err
 	}
@@ -120,7 +127,8 @@ func (p *Proxy) finish(ctx context.Context, found cache.Lookup, err error) (cach
 // stringOf takes over value, because a copy would count toward no budget.
 func stringOf(value []byte) string { return unsafe.String(unsafe.SliceData(value), len(value)) }
 
-func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
+// readPlain sets reason for a response that is not stored.
+func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want, reason *httploader.Reason) (cache.Lookup, error) {
 	r, ok := p.loader.PlainRequest(key)
 	if !ok && want.Held {
 		return cache.Lookup{Kind: cache.Unpopulated}, nil
@@ -132,6 +140,11 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want) (cac
 	if err == nil && !want.Held && p.loadsAlone(&m) {
 		m = m.next()
 		err = p.readAlone(ctx, &r, &m)
+	}
+	if m.private != nil {
+		*reason = m.private.Reason
+	} else if m.verdict != httploader.Usable {
+		*reason = m.passReason(&r)
 	}
 	switch {
 	case m.private != nil && p.isHandler:

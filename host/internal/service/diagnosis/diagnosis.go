@@ -1,14 +1,21 @@
 // Package diagnosis turns the figures that instances share into findings: what is wrong with a namespace
 // or the service, the evidence, and the setting that would help.
 //
+// It keeps four rules:
+//
+//  1. It does not infer why a read was no hit. Package cause has recorded that, and each cause belongs to one finding.
+//  2. Every figure is compared with its past by one method (figures.go).
+//  3. A finding that began with a change says so first, and its advice is to undo that (changes.go).
+//  4. Advice needs evidence that it is safe and would help. Otherwise a finding only states the facts.
+//
 // It does no I/O. Its input has only what the client may see, so a finding can quote all of it.
 package diagnosis
 
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/internal/keystats"
@@ -20,27 +27,42 @@ type Finding struct {
 	Code     string   `json:"code"`
 	Summary  string   `json:"summary"`
 	Evidence []string `json:"evidence"`
-	Advice   string   `json:"advice"`
+	// Advice is empty without a remedy that is safe and certain.
+	Advice   string `json:"advice"`
+	Severity string `json:"severity"` // an error if requests fail
 	// PredictedHitRatio is an estimate of the hit ratio after following the advice.
 	PredictedHitRatio *float64 `json:"predictedHitRatio,omitempty"`
 
-	rank  rank
-	share float64 // of the reads or loads that it affects
+	harm      float64
+	suspects  suspects
+	onset     onset
+	isCached  bool // its effects outlast its cause
+	ofService bool
 }
-
-// rank orders findings, so that a cause comes before its symptoms.
-type rank int
 
 const (
-	rankMisses rank = iota
-	rankSlow
-	rankFailures
-	rankCauseOfFailures
+	severityError   = "error"
+	severityWarning = "warning"
 )
 
-func byImportance(a, b Finding) int {
-	return cmp.Or(cmp.Compare(b.rank, a.rank), cmp.Compare(b.share, a.share))
+// These say how much it harms a reader to get something.
+const (
+	weightOfErrors    = 1.0
+	weightOfAnswers   = 0.8 // "not found" or a refusal, which may be right
+	weightOfDelays    = 0.2
+	weightOfMisses    = 0.1
+	weightOfRedisHits = 0.01
+)
+
+func (f *Finding) weigh(weight, share float64) {
+	f.harm = weight * share
+	f.Severity = cmp.Or(f.Severity, severityWarning)
+	if weight == weightOfErrors {
+		f.Severity = severityError
+	}
 }
+
+func byHarm(a, b Finding) int { return cmp.Compare(b.harm, a.harm) }
 
 // Report is the diagnosis of one namespace in the last minute.
 type Report struct {
@@ -50,6 +72,8 @@ type Report struct {
 	HitRatio *float64  `json:"hitRatio,omitempty"` // nil without reads
 	Findings []Finding `json:"findings"`           // the most important first
 	Misses   *Misses   `json:"misses,omitempty"`   // nil without any
+	Figures  []Figure  `json:"figures,omitempty"`
+	Causes   []Cause   `json:"causes,omitempty"` // the most frequent first
 
 	// Keys and Tags are omitted for a client that may not read the namespace.
 	Keys keystats.Ranking `json:"keys,omitzero"`
@@ -58,7 +82,14 @@ type Report struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
-// Misses are the shares of the causes, which add up to 1.
+// Cause has the share of one cause among the reads that were not hits.
+type Cause struct {
+	Cause   string  `json:"cause"`
+	Subject string  `json:"subject,omitempty"`
+	Share   float64 `json:"share"`
+}
+
+// Misses are the shares of the causes of those loads whose results were stored. They add up to 1.
 type Misses struct {
 	keystats.Misses
 	// Estimated reports that the shares rest on a sample of the keys.
@@ -71,8 +102,10 @@ type Namespace struct {
 	KeyStats keystats.Summary
 	// ShowKeys allows findings to name keys, tags, query parameters and cookies.
 	ShowKeys bool
-	// History and Invalidations may be empty.
-	History       fleet.Chart
+	Present  fleet.Period
+	// These may be empty.
+	Past          []fleet.Period
+	Changes       []fleet.Change
 	Invalidations []tenantlog.Invalidation
 }
 
@@ -81,19 +114,22 @@ type Service struct {
 	fleet.View
 	// Redis is nil if its memory is unknown, or if the client may not see it.
 	Redis *Redis
+	// Definition returns the settings of a namespace by its storage name.
+	Definition func(storage string) config.Namespace
 }
 
 // Of returns the diagnosis of a namespace.
 func (s *Service) Of(ns *Namespace) Report {
 	e := examine(ns, s)
-	r := Report{Namespace: ns.Name, Headline: e.headline(), Findings: e.findings(), Notes: s.notes()}
-	if full := s.Redis.finding(); full != nil && e.suffersFromFullRedis() {
-		r.Findings = append(r.Findings, *full)
-		slices.SortStableFunc(r.Findings, byImportance)
+	r := Report{Namespace: ns.Name, Headline: e.headline(), Figures: ns.figures(), Notes: s.notes()}
+	var total float64
+	for _, c := range e.causes {
+		total += c.N
 	}
-	if outage := s.outage(); outage != nil {
-		r.Findings = slices.Insert(r.Findings, 0, *outage)
+	for _, c := range e.causes {
+		r.Causes = append(r.Causes, Cause{string(c.Cause.Code()), c.Cause.Subject(), c.N / total})
 	}
+	r.Findings = e.find()
 	if ns.Traffic.Reads > 0 {
 		r.HitRatio = &e.hitRatio
 	}
@@ -101,8 +137,8 @@ func (s *Service) Of(ns *Namespace) Report {
 		shares := keystats.Misses{New: m.New / sum, Expired: m.Expired / sum, Invalidated: m.Invalidated / sum, Evicted: m.Evicted / sum}
 		r.Misses = &Misses{shares, ns.KeyStats.Estimated}
 	}
-	if isCache(ns.Type) && ns.Engine == "" && r.Misses == nil && ns.Traffic.Reads > 0 {
-		r.Notes = append(r.Notes, "The causes of misses are known only for keys that a loader or a remote lease fills.")
+	if r.Causes == nil && e.hitRatio < 1 && ns.Traffic.Reads >= minReads {
+		r.Notes = append(r.Notes, "The causes of reads are unknown, because instances of release 0.5.0 do not report them.")
 	}
 	switch {
 	case ns.Traffic.Reads == 0 || !isCache(ns.Type):

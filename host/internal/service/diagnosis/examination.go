@@ -1,81 +1,132 @@
 package diagnosis
 
+// This file divides a namespace's requests by cause, and gives each cause to at most one finding.
+
 import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
+	"sync"
 
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
 )
 
-const (
-	// minReads is the traffic of a minute from which its hit ratio means something.
-	minReads = 20
-	// minEarlierReads is that of an earlier minute, of which the best is chosen.
-	minEarlierReads = 50
-	// notableFall is the loss in hit ratio that the headline mentions, and that lowers the bar for findings.
-	notableFall = 0.1
-)
-
-// examination is a namespace with the ratios that several findings need.
+// examination is the work on one namespace.
 type examination struct {
 	*Namespace
-	service *Service
-	details *keystats.Details // empty if KeyStats has none
+	service    *Service
+	details    *keystats.Details // empty if KeyStats has none
+	definition func() config.Namespace
 
-	hitRatio   float64
-	earlier    float64 // the best hit ratio of the last hour, if it was notably higher
-	earlierAgo time.Duration
+	hitRatio float64
+	misses   trend
+	requests float64      // the reads, and the requests that a limit has refused
+	causes   cause.Counts // that no finding has taken yet, the most frequent first
+	findings []Finding
 }
 
 func examine(ns *Namespace, s *Service) *examination {
 	e := &examination{Namespace: ns, service: s, details: cmp.Or(ns.KeyStats.Details, new(keystats.Details))}
+	e.definition = sync.OnceValue(func() config.Namespace {
+		definition := s.Definition(ns.Storage)
+		definition.Policy = definition.Policy.WithDefaults()
+		return definition
+	})
 	e.hitRatio = ratio(ns.Traffic.MemoryHits+ns.Traffic.RedisHits, ns.Traffic.Reads)
-	for i, minute := range ns.History.Minutes {
-		hitRatio := ratio(minute.Hits, minute.Reads)
-		if minute.Reads >= minEarlierReads && hitRatio >= e.hitRatio+notableFall && hitRatio > e.earlier-0.02 { // the latest of about equal ones
-			e.earlier = max(e.earlier, hitRatio)
-			e.earlierAgo = time.Duration(len(ns.History.Minutes)-i) * time.Minute
-		}
-	}
+	e.misses = ns.trend(missShare)
+	e.divide()
 	return e
 }
 
-// NeedsHistory reports whether the findings can depend on History.
-func (ns *Namespace) NeedsHistory() bool {
-	t := &ns.Traffic
-	return t.Reads >= minReads && ratio(t.MemoryHits+t.RedisHits, t.Reads) <= 1-notableFall
+func ratio(part, whole uint64) float64 { return min(float64(part)/float64(max(whole, 1)), 1) }
+
+// divide sets causes. It scales them to the reads that were not hits, which are counted over a slightly different time.
+func (e *examination) divide() {
+	e.requests = float64(e.Traffic.Reads)
+	var counted float64
+	for _, c := range e.Causes {
+		if c.Cause.Code() != cause.Refused {
+			counted += c.N
+		}
+	}
+	sample := e.KeyStats.Misses
+	for _, c := range e.Causes {
+		if c.Cause.Code() == cause.Refused {
+			e.requests += c.N
+		} else {
+			c.N *= float64(e.Traffic.Reads) * (1 - e.hitRatio) / counted
+		}
+		if c.Cause.Code() != cause.Missing || sample.Sum() == 0 {
+			e.causes.Add(c)
+			continue
+		}
+		for part, rate := range map[cause.Cause]float64{
+			cause.New: sample.New, cause.Expired.With(c.Cause.Subject()): sample.Expired,
+			cause.Invalidated: sample.Invalidated, cause.Evicted: sample.Evicted,
+		} {
+			e.causes.Add(cause.Count{Cause: part, N: c.N * rate / sample.Sum()})
+		}
+	}
+	slices.SortFunc(e.causes, func(a, b cause.Count) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Cause, b.Cause)) })
 }
 
-func ratio(part, whole uint64) float64 { return min(float64(part)/float64(max(whole, 1)), 1) }
+// take removes the matching causes, and returns their sum under the most frequent one.
+func (e *examination) take(matches func(cause.Cause) bool) (sum cause.Count) {
+	e.causes = slices.DeleteFunc(e.causes, func(c cause.Count) bool {
+		if matches(c.Cause) {
+			sum = sum.Plus(c)
+			sum.Cause = cmp.Or(sum.Cause, c.Cause)
+		}
+		return matches(c.Cause)
+	})
+	return sum
+}
+
+// is matches causes, or all that have a code.
+func is(causes ...cause.Cause) func(cause.Cause) bool {
+	return func(c cause.Cause) bool { return slices.Contains(causes, c) || slices.Contains(causes, c.Code()) }
+}
+
+func (e *examination) share(c cause.Count) float64 { return min(c.N/max(e.requests, 1), 1) }
 
 func (e *examination) headline() string {
 	switch {
 	case e.Traffic.Reads == 0:
 		return "No reads in the last minute"
-	case e.earlier == 0:
+	case !e.misses.isWorse:
 		return "Hit ratio " + percent(e.hitRatio)
 	}
-	return fmt.Sprintf("Hit ratio %s (%s %s ago)", percent(e.hitRatio), percent(e.earlier), plural(int(e.earlierAgo.Minutes()), "minute"))
+	return fmt.Sprintf("Hit ratio %s (%s %s)", percent(e.hitRatio), percent(1-e.misses.before), e.misses.ago())
 }
 
-func (e *examination) findings() []Finding {
-	findings := []Finding{}
-	add := func(candidates ...*Finding) {
-		for _, f := range candidates {
-			if f != nil {
-				f.Evidence = slices.DeleteFunc(append([]string{}, f.Evidence...), func(line string) bool { return line == "" })
-				findings = append(findings, *f)
-			}
-		}
+// find goes from root causes to symptoms, because each step takes the reads that it explains.
+func (e *examination) find() []Finding {
+	e.findings = []Finding{}
+	e.findRedisTrouble()
+	e.findStartFailure()
+	for i := range e.Origins {
+		e.findOriginFailure(&e.Origins[i])
 	}
-	add(e.loaderCannotStart(), e.failures(), e.redisUnavailable(), e.limited())
-	add(e.origins()...)
-	if e.Traffic.Reads >= minReads && isCache(e.Type) {
-		add(e.newKeys(), e.unstored(), e.expired(), e.invalidated(), e.evicted())
-		add(e.passes()...)
-	}
-	slices.SortStableFunc(findings, byImportance)
-	return findings
+	e.findSlowOrigins()
+	e.findFailures()
+	e.findAnswers()
+	e.findSlowLoads()
+	e.findMisses()
+	e.findMemoryMisses()
+	slices.SortStableFunc(e.findings, byHarm)
+	return e.findings
+}
+
+// add completes a finding that affects a share of the requests.
+func (e *examination) add(f Finding, weight, share float64) {
+	f.weigh(weight, share)
+	e.blameChange(&f)
+	f.Evidence = slices.DeleteFunc(append([]string{}, f.Evidence...), func(line string) bool { return line == "" })
+	e.findings = append(e.findings, f)
+}
+
+func (e *examination) has(codes ...string) bool {
+	return slices.ContainsFunc(e.findings, func(f Finding) bool { return slices.Contains(codes, f.Code) })
 }

@@ -1,6 +1,16 @@
 package diagnosis
 
-import "fmt"
+// This file has the findings on errors and other answers that readers do not want.
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/httpvalue"
+)
 
 // Failures are reported from this number and this share on.
 const (
@@ -8,106 +18,188 @@ const (
 	minFailureShare = 0.01
 )
 
-func isNotable(failed, all uint64) bool {
-	return failed >= minFailures && ratio(failed, all) >= minFailureShare
+func isNotable[N uint64 | float64](failed, all N) bool {
+	return float64(failed)+0.5 >= minFailures && float64(failed) >= minFailureShare*float64(all)
 }
 
-func (e *examination) loaderCannotStart() *Finding {
+func (e *examination) findStartFailure() {
 	reason := e.StartError
 	if reason == "" && e.Deployment != nil {
 		reason = e.Deployment.Error
 	}
 	if reason == "" {
-		return nil
+		return
 	}
-	f := &Finding{
+	failed := e.take(is(cause.LoaderError, cause.Limit, cause.Timeout, cause.CircuitOpen))
+	e.add(Finding{
 		Code:     "loader-cannot-start",
 		Summary:  "The loader cannot start.",
-		Evidence: []string{reason},
+		Evidence: []string{reason, e.effect(failed)},
 		Advice:   "Change the setting that the error names, deploy other code, or roll back.",
-		rank:     rankCauseOfFailures,
-		share:    1,
-	}
-	if failed := e.Traffic.Errors(); failed > 0 {
-		f.Evidence = append(f.Evidence, fmt.Sprintf("%s of reads fail.", percent(ratio(failed, e.Traffic.Reads))))
-	}
-	return f
+		suspects: ofAny,
+		onset:    e.onsetOf(failed, errorShare),
+	}, weightOfErrors, max(e.share(failed), weightOfMisses))
 }
 
-func (e *examination) failures() *Finding {
-	t := &e.Traffic
-	f := &Finding{Advice: "The command tail shows each failure. With stale-if-error, readers get expired values while loads fail.", rank: rankFailures}
-	switch {
-	case e.loaderCannotStart() != nil:
-		return nil
-	case isNotable(t.Errors(), t.Reads):
-		f.Code, f.share = "reads-fail", ratio(t.Errors(), t.Reads)
-		f.Summary = fmt.Sprintf("%s of reads fail.", percent(f.share))
-	case isNotable(t.FailedLoads, t.Loads):
-		f.Code, f.share = "loads-fail", ratio(t.FailedLoads, t.Reads)
-		f.Summary = fmt.Sprintf("%s of loads fail.", percent(ratio(t.FailedLoads, t.Loads)))
-		f.Advice = "The command tail shows each failure."
-	case isNotable(t.FailedWrites, t.Writes):
-		f.Code, f.share = "writes-fail", ratio(t.FailedWrites, t.Writes)
-		f.Summary = fmt.Sprintf("%s of writes and invalidations fail.", percent(f.share))
-		f.Evidence = []string{"An invalidation that was queued counts too, although it is retried until Redis accepts it."}
-		f.Advice = "The operator can see the state of Redis with the command status."
-		return f
-	default:
-		return nil
+// effect returns "" if no read has failed.
+func (e *examination) effect(failed cause.Count) string {
+	if failed.N == 0 {
+		return ""
 	}
-	if t.FailedLoads > 0 {
-		f.Evidence = append(f.Evidence, fmt.Sprintf("%d of %s failed.", t.FailedLoads, plural(t.Loads, "load")))
-	}
-	if t.FailedLoads > 0 && e.LastError != nil && e.ShowKeys { // it may quote a key
-		f.Evidence = append(f.Evidence, "The last error: "+e.LastError.Message)
-	}
-	if t.OpenCircuits > 0 {
-		f.Evidence = append(f.Evidence, fmt.Sprintf("The circuit breaker is open on %s.", plural(t.OpenCircuits, "instance")))
-	}
-	return f
+	return percent(e.share(failed)) + " of reads fail for that reason." + ended(failed)
 }
 
-// minDegradedShare is higher than minFailureShare, because those readers get their values.
-const minDegradedShare = 0.05
+// ended says that a frequent cause has stopped, as after a repair.
+func ended(c cause.Count) string {
+	if quiet := time.Since(time.Unix(c.Last, 0)); c.Last != 0 && c.N >= minReads && quiet >= rolloutTime {
+		return " The last was " + duration(quiet.Seconds()) + " ago."
+	}
+	return ""
+}
 
-func (e *examination) redisUnavailable() *Finding {
-	t := &e.Traffic
-	share := ratio(t.DegradedReads, t.Reads)
-	if t.PendingInvalidations == 0 && (t.DegradedReads < minFailures || share < minDegradedShare) {
-		return nil
+// lastError returns "" for a client that may not see the keys which it may quote.
+func (e *examination) lastError() string {
+	if e.LastError == nil || !e.ShowKeys || time.Since(e.LastError.At) > time.Minute {
+		return ""
 	}
-	f := &Finding{
-		Code:     "redis-bypassed",
-		Evidence: []string{"Either Redis fails, or a slow load or an abandoned remote lease keeps readers waiting for longer than lease-wait."},
-		Summary:  fmt.Sprintf("%s of reads bypass Redis.", percent(share)),
-		Advice:   "The operator can see the state of Redis with the command status, and the reasons in cocache_degraded_reads_total.",
-		rank:     rankSlow,
-		share:    share,
+	return "The last error: " + e.LastError.Message
+}
+
+// failedLoads takes the consequences of failing loads, and describes them. It adds the reads that fail to failed.
+func (e *examination) failedLoads(failed *cause.Count) (evidence []string) {
+	evidence = []string{e.lastError()}
+	if rejected := e.take(is(cause.CircuitOpen)); rejected.N > 0 {
+		*failed = failed.Plus(rejected)
+		evidence = append(evidence, "The circuit breaker has opened, so "+percent(e.share(rejected))+" of reads fail without a load.")
 	}
-	if t.PendingInvalidations > 0 {
-		f.Code, f.rank = "invalidations-pending", rankFailures
-		f.Evidence = []string{"The instances that received them keep retrying."}
-		if t.DegradedReads > 0 {
-			f.Evidence = append(f.Evidence, f.Summary)
+	if stale := e.take(is(cause.Stale.With("stale-if-error"))); stale.N > 0 {
+		evidence = append(evidence, percent(e.share(stale))+" of reads get an expired value from stale-if-error.")
+	} else if failed.N > 0 && e.definition().Policy.StaleIfError > 0 {
+		evidence = append(evidence, "stale-if-error protects only the values that were stored while it was set.")
+	}
+	return evidence
+}
+
+func statusOf(c cause.Cause) (status int) {
+	if c.Code() == cause.ErrorResponse {
+		status, _ = strconv.Atoi(c.Subject())
+	}
+	return status
+}
+
+// findFailures reports the errors that neither Redis nor an origin's own figures explain.
+func (e *examination) findFailures() {
+	for _, c := range append(cause.Counts{}, e.causes...) {
+		if c.Cause != cause.CircuitOpen {
+			e.reportFailure(c)
 		}
-		f.Summary = fmt.Sprintf("Redis has not yet accepted %s, so other instances may serve old values.", plural(t.PendingInvalidations, "invalidation"))
 	}
-	return f
+	e.reportFailure(e.take(is(cause.CircuitOpen))) // unless the failures that have opened it took it
+
+	t := &e.Traffic
+	if isNotable(t.FailedLoads, t.Loads) && len(e.findings) == 0 {
+		stale := e.take(is(cause.Stale.With("stale-if-error")))
+		e.causes.Add(stale)
+		e.add(Finding{
+			Code:     "loads-fail",
+			Summary:  percent(ratio(t.FailedLoads, t.Loads)) + " of loads fail, although few reads do.",
+			Evidence: e.failedLoads(new(cause.Count)),
+			suspects: ofAny,
+			onset:    e.onsetOf(stale, missShare),
+		}, weightOfDelays, ratio(t.FailedLoads, t.Loads))
+	}
 }
 
-func (e *examination) limited() *Finding {
-	t := &e.Traffic
-	requests := max(t.Reads+t.Writes, t.Limited)
-	if !isNotable(t.Limited, requests) {
-		return nil
+func (e *examination) reportFailure(c cause.Count) {
+	if !isNotable(c.N, e.requests) {
+		return
 	}
-	return &Finding{
-		Code:     "limited",
-		Summary:  fmt.Sprintf("A rate limit, a full queue or the storage quota has refused %s in the last minute.", plural(t.Limited, "operation")),
-		Evidence: []string{fmt.Sprintf("There were %s and %s.", plural(t.Reads, "read"), plural(t.Writes, "write"))},
-		Advice:   "Each refusal names its limit: rate-limit.per-second, loads.max-queued, limits.max-inflight-bytes or storage.max-bytes. Raise that one.",
-		rank:     rankFailures,
-		share:    ratio(t.Limited, requests),
+	f := Finding{Code: "reads-fail", suspects: ofAny}
+	var what string
+	switch subject := c.Cause.Subject(); c.Cause.Code() {
+	case cause.LoaderError:
+		what = "reads fail in the loader"
+		f.Evidence = e.failedLoads(&c)
+		f.Advice = "For each failure and its stack, run: cocache-run tail " + e.Name
+	case cause.OriginError:
+		f.Code = "origin-fails"
+		what = "reads fail after a request to " + describeOutcome(subject)
+		f.Evidence = e.failedLoads(&c)
+	case cause.ErrorResponse:
+		if !httpvalue.IsServerError(statusOf(c.Cause)) {
+			return // see findAnswers
+		}
+		what = "reads get a response with status " + subject
+		f.Evidence = e.failedLoads(&c)
+	case cause.Timeout:
+		what = "reads time out at " + subject
+		f.Evidence = e.failedLoads(&c)
+	case cause.CircuitOpen:
+		what = "reads fail, because failing loads have opened the circuit breaker"
+		f.Evidence = []string{e.lastError()}
+	case cause.Limit:
+		f.Code = "limited"
+		what = "reads fail at the limit " + subject
+		f.Evidence = e.failedLoads(&c)
+		f.Advice = e.raise(subject)
+	case cause.Refused:
+		f.Code, f.suspects = "limited", ofSettings
+		what = "requests are refused by the limit " + e.setting(subject)
+		c.N *= e.requests / (e.requests + float64(e.Traffic.Writes))
+		f.Advice = e.raise(subject)
+	case cause.Invalid:
+		what = "reads fail, because their keys are invalid"
+	default:
+		return
 	}
+	e.take(func(other cause.Cause) bool { return other == c.Cause })
+	f.Summary = percent(e.share(c)) + " of " + what + "." + ended(c)
+	f.onset = e.onsetOf(c, errorShare)
+	e.add(f, weightOfErrors, e.share(c))
+}
+
+// mostShare is the share of reads from which something that can be normal is reported, even if it is not new.
+const mostShare = 0.6
+
+// findAnswers reports "not found" and responses with a 4xx status, whether they are hits or not. Clients may
+// deserve them, so they must have become more frequent, or be what most readers get.
+func (e *examination) findAnswers() {
+	for _, answer := range []struct {
+		code, what string
+		figure     figure
+		hasStatus  func(int) bool
+	}{
+		{"not-found", `"not found"`, notFoundShare, httpvalue.IsNotFound},
+		{"reads-refused", "a response with status 401, 402, 403 or 429", refusedShare, httpvalue.IsRefusal},
+	} {
+		t := e.trend(answer.figure)
+		if isMost := t.now >= mostShare && e.Engine != ""; !t.isWorse && !isMost {
+			continue
+		}
+		loaded := e.take(func(c cause.Cause) bool { return answer.hasStatus(statusOf(c)) })
+		unstored := e.take(is(cause.Setting.With("absent-ttl")))
+		e.take(is(cause.Expired.With(cause.TTLOfError.Subject())))
+		if e.has("origin-fails", "origin-refuses") { // which has the figure as evidence
+			continue
+		}
+		f := Finding{Code: answer.code, Evidence: []string{t.evidence(), e.clientErrors(), e.mostMissed()}, suspects: ofAny, isCached: true}
+		f.Summary = fmt.Sprintf("%s of reads get %s.", percent(t.now), answer.what)
+		f.onset = e.onsetOf(cmp.Or(loaded, unstored, e.storedErrors()), answer.figure)
+		if unstored.N > 0 {
+			f.Evidence = append(f.Evidence, "Each of them calls the loader, because absent-ttl is off.")
+		} else if e.hitRatio > 1-t.now/2 && e.Engine != "" {
+			f.Evidence = append(f.Evidence, "Most of them are hits, and last until they expire or are invalidated.")
+		}
+		e.add(f, weightOfAnswers, t.now)
+	}
+}
+
+// storedErrors returns the reads that have stored "not found" or an error response.
+func (e *examination) storedErrors() cause.Count {
+	for _, c := range e.Causes {
+		if c.Cause == cause.TTLOfError && c.Healthy != 0 && e.trend(notFoundShare).onset.after.Unix() <= c.First {
+			return c
+		}
+	}
+	return cause.Count{}
 }

@@ -1,6 +1,6 @@
 package diagnosis
 
-// This file has the findings on the causes of misses.
+// This file has the findings on reads that succeed, but are not hits.
 
 import (
 	"cmp"
@@ -8,61 +8,115 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/tenantlog"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
-	"github.com/cocache/cocache/runtime/units"
 )
 
 const (
-	// minCost is the share of all reads that a cause must turn into misses. After a fall of the hit
-	// ratio, notableFall is enough.
-	minCost = 0.2
-	// minNewKeysCost applies to new keys without a known reason, which every cache has after its start.
-	minNewKeysCost = 0.6
+	// minCost is the share of all reads from which a cause is reported. One that can be normal needs mostShare,
+	// and one that never is needs minFaultCost. The main cause of a fall in the hit ratio needs only that too.
+	minCost      = 0.2
+	minFaultCost = 0.05
 	// minRepeats is the count from which an entry of the log of invalidations is named.
 	minRepeats = 3
-	// ttlGaps is how many gaps between reads a recommended TTL covers.
-	ttlGaps = 10
 )
 
-// missShare returns the part of all misses that a rate is.
-func (e *examination) missShare(perSecond float64) float64 {
-	if all := e.KeyStats.Misses.Sum(); all > 0 {
-		return min(perSecond/all, 1)
+func (e *examination) findMisses() {
+	if e.Traffic.Reads < minReads || !isCache(e.Type) {
+		return
 	}
-	return 0
-}
-
-// cost returns the share of all reads that waited for the loader because of those misses.
-func (e *examination) cost(perSecond float64) float64 {
-	t := &e.Traffic
-	others := t.MemoryHits + t.RedisHits + t.StaleReads + t.FailedReads + t.DegradedReads
-	return e.missShare(perSecond) * max(1-ratio(others, t.Reads)-e.passShare(), 0)
-}
-
-func (e *examination) matters(cost float64) bool {
-	return cost >= minCost || e.earlier > 0 && cost >= notableFall
-}
-
-// missFinding returns nil unless the misses matter. what completes "N% of misses are".
-func (e *examination) missFinding(code string, perSecond float64, what string) *Finding {
-	cost := e.cost(perSecond)
-	if !e.matters(cost) {
-		return nil
+	for i, c := range e.causes {
+		f := Finding{suspects: ofCode | ofSettings, onset: e.onsetOf(c, missShare)}
+		share := e.share(c)
+		if share < minFaultCost {
+			return
+		}
+		what, minShare := e.describeMisses(&f, c)
+		explainsFall := i == 0 && len(e.findings) == 0 && e.misses.isWorse && share >= (e.misses.now-e.misses.before)/3
+		if what == "" || share < minShare && !explainsFall {
+			continue
+		}
+		f.Summary = percent(share) + " of reads " + what + "." + f.Summary + ended(c)
+		if statusOf(c.Cause) != 0 {
+			e.add(f, weightOfAnswers, share)
+		} else {
+			e.add(f, weightOfMisses, share)
+		}
 	}
-	share := percent(e.missShare(perSecond))
-	if e.KeyStats.Estimated {
-		share = "An estimated " + share
-	}
-	return &Finding{Code: code, Summary: share + " of misses are " + what + ".", rank: rankMisses, share: cost}
 }
 
-// predict sets the advice for a change that turns the given share of all reads into hits.
-func (e *examination) predict(f *Finding, change string, gain float64) {
-	predicted := min(e.hitRatio+gain, 0.99)
-	f.PredictedHitRatio = &predicted
-	f.Advice = fmt.Sprintf("With %s, the hit ratio would be about %s.", change, percent(predicted))
+// describeMisses fills in f. what completes "N% of reads", and is empty for a cause that is no trouble.
+func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, minShare float64) {
+	const unstored = "get results that are not stored, because "
+	f.Code = "not-stored"
+	switch subject := c.Cause.Subject(); c.Cause.Code() {
+	case cause.New:
+		return "miss new keys", e.describeNewKeys(f, c)
+	case cause.Expired:
+		e.describeExpiries(f, subject)
+		return "miss expired keys", 2 * minCost
+	case cause.Invalidated:
+		e.describeInvalidations(f)
+		return "miss invalidated keys", minCost
+	case cause.Evicted:
+		e.describeEvictions(f)
+		return "miss keys that Redis has evicted or lost before the end of their TTL", minCost
+	case cause.Variant:
+		f.Code = "variants"
+		f.Evidence = []string{"A header does so if the origin's Vary or the route's vary names it, or if the origin states no lifetime."}
+		f.Advice = "Have the origin state a lifetime, and name in Vary only what its responses depend on."
+		return "miss, because each of the many values of the header " + subject + " selects another variant", minCost
+	case cause.Unfilled:
+		f.Code = "unfilled"
+		return "find no entry, and load none", mostShare
+	case cause.Reloaded:
+		f.Code = "reloads"
+		return "call the loader because the client asks for that, as with Cache-Control: no-cache", minCost
+	case cause.Canceled:
+		f.Code = "reads-canceled"
+		return "end because the client leaves before the answer", minCost
+	case cause.NoStore:
+		f.Evidence = []string{e.mostMissed()}
+		return unstored + "the loader marks them as no-store", minCost
+	case cause.Unstorable:
+		return unstored + subject, minFaultCost
+	case cause.Setting:
+		if subject == "absent-ttl" {
+			return unstored + "their keys do not exist and absent-ttl is off", minCost
+		}
+		f.Advice = e.raise(subject)
+		return unstored + "they exceed " + e.setting(subject), minFaultCost
+	case cause.Bypass:
+		f.Code, f.suspects = "redis-bypassed", ofSettings
+		f.Evidence = []string{bypassReasons[subject]}
+		return "bypass Redis, for the reason " + e.setting(subject), minFaultCost
+	case cause.Credentials:
+		f.Code = "cookies"
+		e.describeCredentials(f)
+		return "are not cached, because they have cookies or other credentials", minCost
+	case cause.NotCached:
+		f.Code, minShare = "not-cached", minCost
+		if e.describePass(f, subject) {
+			minShare = mostShare
+		}
+		return "are not cached, for the reason " + subject, minShare
+	case cause.ErrorResponse:
+		f.Code, f.suspects = "reads-refused", ofAny
+		f.Evidence = []string{e.clientErrors()}
+		return "get a response with status " + subject, mostShare
+	}
+	return "", 0
+}
+
+var bypassReasons = map[string]string{
+	"lease-wait":           "Another load or a remote lease holds their keys for longer than that. A batch does not wait at all.",
+	"max-lag":              "The invalidations from a database or another region lag by more than that. The command status shows which.",
+	"pending-invalidation": "Redis has not yet accepted the invalidations of their keys.",
+	"newer-format":         "A later release has written their entries.",
+	"unreadable":           "Redis has other data under their keys, such as the values of a store with the same name.",
 }
 
 // mostMissed returns "" if the keys are hidden or unknown.
@@ -74,121 +128,83 @@ func (e *examination) mostMissed() string {
 	return "The keys that miss most often include " + quoted(missed) + "."
 }
 
-func (e *examination) isRoute() bool { return e.Engine == "http" }
-
-func (e *examination) newKeys() *Finding {
-	stats := &e.KeyStats
-	stored := max(stats.Misses.New-stats.Unstored, 0)
-	f := e.missFinding("new-keys", stored, "new keys")
-	if f == nil {
-		return nil
+func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float64) {
+	f.Code, f.suspects = "new-keys", 0
+	f.Evidence = []string{e.mostMissed()}
+	simulated, parameters := e.details.WithoutParameters, e.details.Parameters
+	gain := e.share(c) * min(simulated.Hits/e.KeyStats.Misses.New, 1)
+	if len(parameters) == 0 || gain < missShare.margin {
+		f.Evidence = append(f.Evidence, "That is temporary if the cache is still filling.")
+		return mostShare
 	}
-	avoidable := min(e.details.WithoutParameters.Hits, stored)
-	byParameters := len(e.details.Parameters) > 0 && e.cost(avoidable) >= notableFall
-	if byParameters && !e.parametersSelectContent() {
-		e.blameParameters(f, avoidable/stored, e.cost(avoidable))
-		return f
-	}
-	if f.share < minNewKeysCost && e.earlier == 0 {
-		return nil
-	}
-	if missed := e.details.Keys.Missed; e.ShowKeys && len(missed) > 0 {
-		f.Evidence = []string{"Examples are " + quoted(missed) + "."}
-	}
-	if byParameters {
-		f.Evidence = append(f.Evidence, "They differ in a query parameter, but so do their responses, so it must stay in the key.")
-	}
-	f.Advice = "This is temporary if the cache is still filling. Otherwise, leave out of the key whatever does not change the value, such as a time or a request ID."
-	return f
-}
-
-// parametersSelectContent trusts well-known names, because many responses differ anyway, as by a time in a page.
-func (e *examination) parametersSelectContent() bool {
-	simulated := e.details.WithoutParameters
-	unknown := slices.ContainsFunc(e.details.Parameters, func(p keystats.Item) bool { return !keystats.IsWellKnownParameter(p.Text) })
-	return unknown && simulated.Differing >= simulated.Compared/2
-}
-
-// blameParameters completes the finding on new keys, of which a share would be hits without some parameters.
-func (e *examination) blameParameters(f *Finding, share, gain float64) {
-	f.Code = "query-parameter"
 	var names []string
-	for _, p := range e.details.Parameters {
+	for _, p := range parameters {
 		names = append(names, p.Text)
 	}
 	slices.Sort(names)
-	what, change := "a query parameter", "query.ignore for it"
+	what, change := "a query parameter", "it in the route's query.ignore"
 	switch {
 	case slices.Contains(names, ""):
 		what, change = "a query parameter without a name", "query.only for the other parameters"
 	case e.ShowKeys:
-		what = "the query parameter" + strings.Repeat("s", min(len(names)-1, 1)) + " " + quoted(e.details.Parameters)
-		change = "query.ignore: " + yamlList(names)
+		what = "the query parameter" + strings.Repeat("s", min(len(names)-1, 1)) + " " + quoted(parameters)
+		change = yamlList(names) + " in the route's query.ignore"
 	}
-	if !e.isRoute() {
+	f.Summary = fmt.Sprintf(" %s of those differ only in %s.", percent(gain/e.share(c)), what)
+	f.suspects = ofSettings
+	if !simulated.Responses.AllEqual() {
+		if simulated.Responses.Unequal > 0 {
+			f.Evidence = append(f.Evidence, "Their responses differ too, so it must stay in the key.")
+		}
+		return mostShare
+	}
+	if e.Engine != "http" {
 		change = "keys that leave it out"
 	}
-	amount := percent(share) + " of them"
-	if share >= 0.85 {
-		amount = "Nearly all"
+	f.Code = "query-parameter"
+	f.Evidence = []string{"Their whole responses were equal in all of " + plural(simulated.Responses.Equal, "comparison") + "."}
+	if slices.ContainsFunc(names, func(name string) bool { return !keystats.IsWellKnownParameter(name) }) {
+		f.Evidence = append(f.Evidence, "Other values could still select other responses, as those of a search do.")
+		return minCost
 	}
-	f.Summary += fmt.Sprintf(" %s differ only in %s.", amount, what)
-	f.Evidence = []string{"Each value makes another key. Ignore a parameter only if the response does not depend on it."}
-	e.predict(f, change, gain)
+	f.PredictedHitRatio = new(min(e.hitRatio+gain, 0.99))
+	f.Advice = fmt.Sprintf("With %s, the hit ratio would be about %s.", change, percent(*f.PredictedHitRatio))
+	return minCost
 }
 
-func (e *examination) unstored() *Finding {
-	stats := &e.KeyStats
-	refusedByInvalidations := stats.Misses.Invalidated
-	f := e.missFinding("not-stored", max(stats.Unstored-refusedByInvalidations, 0), "loads whose results are not stored in Redis")
-	if f != nil {
-		f.Evidence = []string{e.mostMissed()}
-		f.Advice = "Check whether the loader returns no-store, whether absent-ttl is off, and whether the storage quota or Redis is full."
+// describeExpiries takes the subject of cause.Missing.
+func (e *examination) describeExpiries(f *Finding, source string) {
+	f.Code = "ttl-too-short"
+	if ttl, age := e.details.Expiries.Typical(); age > 0 {
+		f.Evidence = []string{fmt.Sprintf("Their TTL is about %s, and the read that finds one expired comes about %s after its load.",
+			duration(ttl.Seconds()), duration(age.Seconds()))}
 	}
-	return f
+	const condition = "If values may be older, "
+	switch cause.Missing.With(source) {
+	case cause.TTLOfNamespace, cause.TTLOfMaximum, cause.TTLOfRoute:
+		f.Summary = " Their TTL comes from " + e.setting(source) + "."
+		f.Advice = condition + "raise " + source + "."
+	case cause.TTLOfLoader:
+		f.Summary = " The loader's code sets their TTL, so the setting ttl has no effect."
+		f.Advice = condition + "have the code return a longer TTL."
+	case cause.TTLOfResponse:
+		f.Summary = " Their TTL is the lifetime of each response."
+		f.Advice = condition + "give the responses a longer max-age in Cache-Control."
+	case cause.TTLOfInput:
+		f.Summary = " They expire with the keys of other namespaces that their loader reads."
+	case cause.TTLOfError:
+		f.Summary = ` They are a cached "not found" or another error.`
+	}
 }
 
-func (e *examination) expired() *Finding {
-	stats := &e.KeyStats
-	f := e.missFinding("ttl-too-short", stats.Misses.Expired, "expired keys")
-	if f == nil {
-		return nil
-	}
-	ttl, age := e.details.Expiries.Typical()
-	if age == 0 {
-		f.Advice = "Raise the TTL, or set stale-while-revalidate."
-		return f
-	}
-	f.Summary += " The TTL is short for the gap between their reads."
-	f.Evidence = []string{fmt.Sprintf("Their TTL is about %s, and the read that finds one expired comes about %s after its load.",
-		duration(ttl.Seconds()), duration(age.Seconds()))}
-	longer := roundUp(ttlGaps * age)
-	change := "ttl: " + units.DurationText(longer)
-	switch {
-	case e.details.Expiries.MostlyAbsent():
-		change = "absent-" + change
-		f.Evidence = append(f.Evidence, `Most of them are a cached "not found" or another error response.`)
-	case e.isRoute():
-		change = "a lifetime of " + units.DurationText(longer) + " (from the origin's Cache-Control, or the route's ttl.override)"
-	}
-	e.predict(f, change, f.share*e.details.Expiries.AvoidedWith(longer))
-	f.Advice += " Values can then be that old, unless they are invalidated."
-	return f
-}
-
-func (e *examination) invalidated() *Finding {
-	stats := &e.KeyStats
-	f := e.missFinding("invalidations", stats.Misses.Invalidated, "invalidated keys")
-	if f == nil {
-		return nil
-	}
-	f.Advice = "Invalidate only what has changed. With stale-ttl, readers get the old value of a key while it is loaded again."
-	if blamed := e.details.MissesByTag; len(blamed) > 0 && blamed[0].PerSecond >= stats.Misses.Invalidated/4 {
+func (e *examination) describeInvalidations(f *Finding) {
+	f.Code, f.suspects = "invalidations", 0
+	e.Invalidations = slices.DeleteFunc(e.Invalidations, func(in tenantlog.Invalidation) bool { return time.Since(in.Time) > 5*time.Minute })
+	if blamed := e.details.MissesByTag; len(blamed) > 0 && blamed[0].PerSecond >= e.KeyStats.Misses.Invalidated/4 {
 		e.blameTag(f, blamed[0])
-		return f
+		return
 	}
 	f.Evidence = []string{e.mostInvalidated(), e.senders(func(tenantlog.Invalidation) bool { return true })}
-	return f
 }
 
 // mostInvalidated describes the most frequent entry of the log, or returns "" if none stands out.
@@ -210,7 +226,7 @@ func (e *examination) mostInvalidated() string {
 }
 
 func (e *examination) blameTag(f *Finding, blamed keystats.Item) {
-	f.Code = "tag-invalidations"
+	f.Code, f.suspects = "tag-invalidations", ofCode|ofSettings
 	tag := "One tag"
 	if e.ShowKeys {
 		tag = "The tag " + quoted(keystats.List{blamed})
@@ -222,8 +238,7 @@ func (e *examination) blameTag(f *Finding, blamed keystats.Item) {
 		}
 	}
 	f.Evidence = append(f.Evidence, e.senders(func(in tenantlog.Invalidation) bool { return in.Kind == "tag" && in.Text == blamed.Text }))
-	e.predict(f, "no invalidations of that tag", e.cost(min(blamed.PerSecond, e.KeyStats.Misses.Invalidated)))
-	f.Advice = "Invalidate it less often, or give values narrower tags. " + f.Advice
+	f.Advice = "Invalidate only what has changed, with narrower tags."
 }
 
 // senders names who has sent most of the matching invalidations, or returns "".
@@ -240,22 +255,10 @@ func (e *examination) senders(matches func(tenantlog.Invalidation) bool) string 
 	return "Most of the invalidations in the log come from " + slices.MaxFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return cmp.Compare(counts[a], counts[b]) }) + "."
 }
 
-func (e *examination) evicted() *Finding {
-	f := e.missFinding("evictions", e.KeyStats.Misses.Evicted, "evicted keys")
-	if f == nil {
-		return nil
+func (e *examination) describeEvictions(f *Finding) {
+	f.Code, f.suspects = "evictions", 0
+	f.Evidence = []string{"Redis evicts keys when it is full, and loses them in a restart or a flush.", e.service.Redis.state()}
+	if e.service.Redis.IsFull() {
+		f.Advice = "Raise Redis's maxmemory, or store less."
 	}
-	f.Summary += " Redis has lost them before the end of their TTL."
-	f.Evidence = []string{
-		cmp.Or(e.service.Redis.state(), "Redis evicts keys when it is full, and loses them in a restart or a flush."),
-		"It may also have lost the reports of instances, whose figures are then missing here.",
-	}
-	f.Advice = "Raise Redis's maxmemory, or store less."
-	return f
-}
-
-// suffersFromFullRedis reports whether a full Redis can explain what the namespace sees.
-func (e *examination) suffersFromFullRedis() bool {
-	t, stats := &e.Traffic, &e.KeyStats
-	return t.FailedWrites+t.DegradedReads > 0 || e.cost(stats.Misses.Evicted+stats.Unstored) >= notableFall || e.service.Redis.isFilledBy(e.Name)
 }

@@ -1,86 +1,105 @@
 package diagnosis
 
+// This file has the findings on origins that fail or refuse, whatever the loader makes of that.
+
 import (
 	"fmt"
+	"math"
+	"net/http"
+	"strings"
 
 	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/httpvalue"
 )
 
-const (
-	minOriginRequests = 3
-	// minOriginFailureShare is higher than minFailureShare, because loaders may try again.
-	minOriginFailureShare = 0.05
-	// An origin is slow if a tenth of its requests take slowSeconds, or if half of them take
-	// noticeableSeconds and slowerThanOthers times as long as those of another origin.
-	slowSeconds       = 1.0
-	noticeableSeconds = 0.2
-	slowerThanOthers  = 4
-)
+// minOriginFailureShare is higher than minFailureShare, because loaders may try again.
+const minOriginFailureShare = 0.05
 
-// origins returns the findings on failing and slow origins, or else one on slow loads.
-func (e *examination) origins() (findings []*Finding) {
-	for _, o := range e.Origins {
-		if f := e.origin(o); f != nil {
-			findings = append(findings, f)
+// describeOutcome takes the subject of cause.OriginError.
+func describeOutcome(subject string) string { return strings.Replace(subject, " ", " that got ", 1) }
+
+func (e *examination) findOriginFailure(o *fleet.Origin) {
+	counts, times := o.Counts(), e.trend(originTime(o.Origin))
+	refusals := uint64(counts.Refusals)
+	if counts.RefusalStatus != http.StatusTooManyRequests && !e.refusesUnusually(o) {
+		refusals = 0
+	}
+	timeouts := o.Timeouts
+	if times.now <= times.before { // the origin is as fast as it was, and the timeout is shorter
+		timeouts = 0
+	}
+	worst := max(refusals, timeouts, o.Statuses.ServerErrors, o.Failures)
+	if worst < minFailures || ratio(worst, o.Requests) < minOriginFailureShare {
+		return
+	}
+	f := Finding{Code: "origin-fails", Advice: "Check that origin.", suspects: suspectsOf(&times)}
+	share := percent(ratio(worst, o.Requests)) + " of " + plural(o.Requests, "request")
+	explains := func(c cause.Cause) bool { return httpvalue.IsServerError(statusOf(c)) }
+	switch worst {
+	case refusals:
+		f.Code, f.suspects = "origin-refuses", ofAny
+		f.Summary = fmt.Sprintf("The origin %s refuses %s with status %d.", o.Origin, share, counts.RefusalStatus)
+		f.Advice = "Check the credentials that it gets."
+		if counts.RefusalStatus == http.StatusTooManyRequests {
+			f.Advice = "Have its rate limit raised, or send it fewer requests."
 		}
-	}
-	if latency := e.Traffic.LoadLatency; findings == nil && e.Traffic.Loads >= minOriginRequests && latency != nil && latency.P50 >= slowSeconds {
-		findings = append(findings, &Finding{
-			Code:    "loads-slow",
-			Summary: fmt.Sprintf("Half of the loads take %s or more, and no single origin explains that.", duration(latency.P50)),
-			Advice:  "Check the loader's queries and its own work, and send its requests in parallel. " + hideLatency,
-			rank:    rankSlow,
-			share:   ratio(e.Traffic.Loads, e.Traffic.Reads),
-		})
-	}
-	return findings
-}
-
-const hideLatency = "With stale-while-revalidate or loads.soft-timeout, readers of an expired key do not wait."
-
-func (e *examination) origin(o fleet.Origin) *Finding {
-	if o.Requests < minOriginRequests || o.Latency == nil {
-		return nil
-	}
-	f := &Finding{share: ratio(o.Requests, e.Traffic.Reads)}
-	broken := o.Failures + o.Statuses.ServerErrors
-	switch {
-	case broken >= minFailures && broken > o.Timeouts && ratio(broken, o.Requests) >= minOriginFailureShare:
-		f.Code, f.rank = "origin-fails", rankCauseOfFailures
-		f.Summary = fmt.Sprintf("The origin %s fails %s of its requests.", o.Origin, percent(ratio(broken, o.Requests)))
-		f.Advice = "Check that origin. With stale-if-error, readers get expired values meanwhile."
-	case o.Timeouts >= minFailures && ratio(o.Timeouts, o.Requests) >= minOriginFailureShare:
-		f.Code, f.rank = "origin-slow", rankCauseOfFailures
-		f.Summary = fmt.Sprintf("The origin %s is slow: %s of its requests time out.", o.Origin, percent(ratio(o.Timeouts, o.Requests)))
-		f.Advice = "Check that origin, or raise loader.limits.timeout. With stale-if-error, readers get expired values meanwhile."
-	case e.isSlow(o):
-		f.Code, f.rank = "origin-slow", rankSlow
-		f.Summary = fmt.Sprintf("The origin %s is slow.", o.Origin)
-		f.Advice = "Check that origin. " + hideLatency
+		explains = func(c cause.Cause) bool { return httpvalue.IsRefusal(statusOf(c)) }
+	case timeouts:
+		f.Code = "origin-slow"
+		f.Summary = fmt.Sprintf("The origin %s is slow: %s time out.", o.Origin, share)
+		f.Evidence = []string{times.evidence()}
+		explains = followsFromDelay
+	case o.Failures:
+		f.Summary = fmt.Sprintf("The origin %s fails: the connection of %s fails or breaks.", o.Origin, share)
+		f.suspects = ofAny // such as a certificate
 	default:
-		return nil
+		f.Summary = fmt.Sprintf("The origin %s fails %s with status %d.", o.Origin, share, max(counts.ErrorStatus, 500))
 	}
-	f.Evidence = []string{fmt.Sprintf("Of %s, the median took about %s, and the 90th percentile %s.",
-		plural(o.Requests, "request"), duration(o.Latency.P50), duration(o.Latency.P90))}
-	if broken > 0 {
-		f.Evidence = append(f.Evidence, fmt.Sprintf("%d had a 5xx status, and %d a failed connection.", o.Statuses.ServerErrors, o.Failures))
-	}
-	if other, ok := e.fastestOrigin(); ok && other.Origin != o.Origin {
-		f.Evidence = append(f.Evidence, fmt.Sprintf("The median of %s is %s.", other.Origin, duration(other.Latency.P50)))
-	}
-	return f
-}
-
-func (e *examination) isSlow(o fleet.Origin) bool {
-	fastest, _ := e.fastestOrigin()
-	return o.Latency.P90 >= slowSeconds || o.Latency.P50 >= max(noticeableSeconds, slowerThanOthers*fastest.Latency.P50)
-}
-
-func (e *examination) fastestOrigin() (fastest fleet.Origin, ok bool) {
-	for _, o := range e.Origins {
-		if o.Latency != nil && (!ok || o.Latency.P50 < fastest.Latency.P50) {
-			fastest, ok = o, true
+	failed := e.take(func(c cause.Cause) bool {
+		return explains(c) || c.Code() == cause.OriginError && strings.HasPrefix(c.Subject(), o.Origin+" ")
+	})
+	consequences := e.failedLoads(&failed)
+	f.Evidence = append(append(f.Evidence, e.effect(failed)), consequences...)
+	f.onset = e.onsetOf(failed, originRefusals(o.Origin), errorShare, notFoundShare)
+	affected := e.share(failed)
+	for _, answer := range []figure{notFoundShare, refusedShare} { // what the loader has made of it may be cached
+		if t := e.trend(answer); t.isWorse {
+			f.Evidence = append(f.Evidence, t.evidence())
+			affected = max(affected, t.now-t.before)
 		}
 	}
-	return fastest, ok
+	if hidden := ratio(worst, o.Requests); affected < minFailureShare {
+		e.add(f, weightOfDelays, hidden)
+	} else {
+		e.add(f, weightOfErrors, max(affected, weightOfDelays*hidden))
+	}
+}
+
+// suspectsOf takes an origin's durations. A change can explain the trouble of an origin only by introducing it.
+func suspectsOf(times *trend) suspects {
+	if math.IsNaN(times.before) {
+		return ofCode | ofSettings
+	}
+	return 0
+}
+
+// refusesUnusually is false for the refusals that some keys or visitors always get.
+func (e *examination) refusesUnusually(o *fleet.Origin) bool {
+	t := e.trend(originRefusals(o.Origin))
+	if e.Engine != "http" {
+		return t.isWorse || t.now >= mostShare
+	}
+	readers := e.trend(refusedShare) // a proxy with many hits sends little else than what it cannot cache
+	return readers.isWorse || t.now >= mostShare && e.hitRatio < mostShare
+}
+
+// clientErrors names an origin that mostly answers with a 4xx status, or returns "".
+func (e *examination) clientErrors() string {
+	for _, o := range e.Origins {
+		if share := ratio(o.Statuses.ClientErrors, o.Requests); share >= minCost {
+			return fmt.Sprintf("The origin %s answers %s of its requests with a 4xx status.", o.Origin, percent(share))
+		}
+	}
+	return ""
 }

@@ -3,97 +3,69 @@ package diagnosis
 // This file has the findings on reads through routes that are not cached.
 
 import (
-	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/keytext"
 )
 
-// passRate returns the reads per second that routes did not cache.
-func (e *examination) passRate() (perSecond float64) {
-	for _, reason := range e.details.Passes {
-		perSecond += reason.PerSecond
-	}
-	return perSecond
-}
-
-// passShare returns the share of all reads that routes did not cache. Traffic.Passes also counts writes,
-// but cannot include hits or loads.
-func (e *examination) passShare() float64 {
-	t := &e.Traffic
-	if e.KeyStats.Details != nil && e.passRate() == 0 {
-		return 0
-	}
-	others := t.MemoryHits + t.RedisHits + t.StaleReads + t.FailedReads
-	share := 1 - ratio(others, t.Reads)
-	if all := e.passRate() + e.KeyStats.Misses.Sum(); e.KeyStats.Details != nil {
-		share *= e.passRate() / all
-	}
-	return min(share, ratio(t.Passes, t.Reads))
-}
-
-func (e *examination) passes() (findings []*Finding) {
-	for _, pass := range e.details.Passes {
-		findings = append(findings, e.passFinding(pass))
-	}
-	return findings
-}
-
-// passFinding returns nil unless the reads that are not cached for one reason matter.
-func (e *examination) passFinding(pass keystats.Item) *Finding {
-	share := e.passShare() * pass.PerSecond / max(e.passRate(), 0.001)
-	if !e.matters(share) {
-		return nil
-	}
-	f := &Finding{
-		Code:    "not-cached",
-		Summary: fmt.Sprintf("%s of reads are not cached, for the reason %s.", percent(share), pass.Text),
-		rank:    rankMisses,
-		share:   share,
-	}
+// describePass reports whether the reason can be what the origin or the route intends. Only the limits of
+// the service get advice, because nothing shows that such a response could be shared.
+func (e *examination) describePass(f *Finding, name string) (mayBeIntended bool) {
 	for reason := range httploader.Reasons() {
-		if reason.String() == pass.Text {
-			meaning, remedy := reason.Advice()
-			f.Evidence, f.Advice = []string{meaning}, remedy
+		if reason.String() != name {
+			continue
+		}
+		meaning, remedy := reason.Advice()
+		f.Evidence = []string{meaning, e.mostMissed()}
+		switch reason {
+		case httploader.ReasonTooLarge:
+			f.Evidence[0] = "The response is larger than " + e.setting("limits.max-value-bytes") + "."
+			f.Advice = remedy
+		case httploader.ReasonURLTooLong, httploader.ReasonTooSlow, httploader.ReasonBufferLimit, httploader.ReasonHeadersTooLarge,
+			httploader.ReasonInvalidHeaders, httploader.ReasonVary, httploader.ReasonTooManyVariants:
+			f.Advice = remedy
+		case httploader.ReasonNoLifetime:
+			f.Advice = "Have the origin send Cache-Control: max-age with the successful responses that may be shared."
+		case httploader.ReasonSetCookie:
+			f.Advice = "Have the origin omit Set-Cookie from the responses that may be shared."
+		default:
+			return true
 		}
 	}
-	if cookies := e.details.Cookies; pass.Text == httploader.ReasonCredentials.String() && len(cookies) > 0 && cookies[0].PerSecond >= pass.PerSecond/4 {
-		e.blameCookies(f)
-	}
-	return f
+	return false
 }
 
-func (e *examination) blameCookies(f *Finding) {
-	f.Code = "cookies"
-	f.Summary = fmt.Sprintf("%s of reads are not cached, because their cookies count as credentials.", percent(f.share))
-	var patterns []string
-	var analytics, others keystats.List
-	for _, cookie := range e.details.Cookies {
+// describeCredentials advises only what keeps the origin's checks in force, or what equal responses justify.
+func (e *examination) describeCredentials(f *Finding) {
+	cookies := e.details.Cookies
+	if len(cookies) == 0 {
+		f.Code = "not-cached"
+	} else if e.ShowKeys {
+		f.Evidence = []string{"Their cookies include " + quoted(cookies) + "."}
+	}
+	var patterns, paths []string
+	for _, cookie := range cookies {
 		if pattern := keystats.AnalyticsCookie(cookie.Text); pattern != "" {
 			patterns = append(patterns, pattern)
-			analytics = append(analytics, cookie)
-		} else {
-			others = append(others, cookie)
 		}
 	}
-	if e.ShowKeys && others != nil {
-		f.Evidence = []string{"Their cookies include " + quoted(others) + ". Ignore a cookie only if it is not a session's."}
+	for _, name := range slices.Sorted(maps.Keys(e.details.Directories)) {
+		if e.details.Directories[name] == keystats.Asset && len(paths) < maxNamed {
+			paths = append(paths, "/"+keytext.Display(name)+"/")
+		}
 	}
-	onlyAnalytics := e.passShare() * min(e.details.WithoutAnalytics.Requests/e.passRate(), 1)
-	if analytics == nil || onlyAnalytics < notableFall {
-		return
-	}
-	change := "cookies.ignore for them"
-	if e.ShowKeys {
+	switch compared := e.details.Analytics; {
+	case !e.ShowKeys:
+	case patterns != nil && compared.AllEqual():
 		slices.Sort(patterns)
-		change = "cookies.ignore: " + yamlList(slices.Compact(patterns))
-		f.Summary += fmt.Sprintf(" %s have only analytics cookies, such as %s.", percent(min(onlyAnalytics/f.share, 1)), quoted(analytics))
+		f.Evidence = append(f.Evidence, "Clients with only analytics cookies got equal responses in all of "+plural(compared.Equal, "comparison")+".")
+		f.Advice = "Add " + yamlList(slices.Compact(patterns)) + " to the route's cookies.ignore (--ignore-cookie)."
+	case paths != nil:
+		f.Evidence = append(f.Evidence, "All responses below "+enumerate(paths)+" were scripts, styles, fonts or images with a lifetime.")
+		f.Advice = "If the origin serves them without a sign-in, add a route with credentials: strip for " + enumerate(paths) +
+			" (--public-path). Other paths keep their protection."
 	}
-	gain := onlyAnalytics * e.details.WithoutAnalytics.Hits / e.details.WithoutAnalytics.Requests
-	if gain < notableFall {
-		f.Advice = "With " + change + ", those reads can be cached. Their keys rarely recur, so that alone gives few hits."
-		return
-	}
-	e.predict(f, change, gain)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/cocache/cocache/host/internal/nsname"
@@ -35,21 +36,22 @@ type RankedTenant struct {
 	Summary string `json:"summary"`
 }
 
-// Rank examines namespaces. Among findings of one kind, the one that affects more reads comes first.
+// Rank examines namespaces. Of two whose readers suffer about alike, the busier comes first.
 func (s *Service) Rank(namespaces []*Namespace) Ranking {
 	r := Ranking{Findings: []Finding{}, Namespaces: []RankedNamespace{}, Tenants: []RankedTenant{}, Notes: s.notes()}
-	for _, f := range []*Finding{s.outage(), s.Redis.finding()} {
+	for _, f := range []*Finding{cmp.Or(s.outage(), s.slowness(namespaces...)), s.Redis.finding()} {
 		if f != nil {
 			r.Findings = append(r.Findings, *f)
 		}
 	}
 	for _, ns := range namespaces {
-		if findings := examine(ns, s).findings(); len(findings) > 0 {
+		findings := slices.DeleteFunc(examine(ns, s).find(), func(f Finding) bool { return f.ofService })
+		if len(findings) > 0 {
 			r.Namespaces = append(r.Namespaces, RankedNamespace{ns.Name, ns.Traffic.ReadsPerSecond, findings[0]})
 		}
 	}
 	slices.SortStableFunc(r.Namespaces, func(a, b RankedNamespace) int {
-		return cmp.Or(cmp.Compare(b.Finding.rank, a.Finding.rank), cmp.Compare(b.affected(), a.affected()))
+		return cmp.Or(cmp.Compare(b.harm(), a.harm()), cmp.Compare(b.ReadsPerSecond, a.ReadsPerSecond))
 	})
 	r.Tenants = append(r.Tenants, s.rankTenants(r.Namespaces)...)
 	if more := len(r.Namespaces) - maxRanked; more > 0 {
@@ -59,7 +61,7 @@ func (s *Service) Rank(namespaces []*Namespace) Ranking {
 	return r
 }
 
-func (n RankedNamespace) affected() float64 { return n.Finding.share * n.ReadsPerSecond }
+func (n RankedNamespace) harm() float64 { return math.Round(100 * n.Finding.harm) }
 
 // rankTenants orders tenants by their worst namespace, after one that fills Redis.
 func (s *Service) rankTenants(namespaces []RankedNamespace) (ranked []RankedTenant) {

@@ -1,9 +1,12 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/cause"
 )
 
 const (
@@ -88,7 +91,7 @@ func (r *Redis) finding() *Finding {
 		Summary:  "Redis is almost full, and refuses writes when it is.",
 		Evidence: []string{r.state()},
 		Advice:   "Raise Redis's maxmemory, or lower storage.max-bytes of the largest namespaces.",
-		rank:     rankCauseOfFailures,
+		Severity: severityWarning,
 	}
 	others := r.Largest
 	if found {
@@ -116,5 +119,73 @@ func (s *Service) outage() *Finding {
 		Summary:  "Redis does not answer.",
 		Evidence: []string{"The other figures are therefore those of one instance."},
 		Advice:   "Caches serve from memory and from their loaders meanwhile. The operator can see the error with the command status.",
+		Severity: severityError,
 	}
+}
+
+// slowRedisSeconds is a slow round trip, even if it has never been faster.
+const slowRedisSeconds = 0.05
+
+// slowness is nil unless Redis is slow, or slower than it was for one of the namespaces.
+func (s *Service) slowness(namespaces ...*Namespace) *Finding {
+	f := &Finding{
+		Code:     "redis-slow",
+		Summary:  "Redis is slow: a round trip takes " + duration(float64(s.RedisSeconds)) + ".",
+		Evidence: []string{"Every write, and every read that memory does not answer, waits for at least one."},
+		Advice:   "The operator can check the network to Redis, its load and its SLOWLOG.",
+		Severity: severityWarning,
+	}
+	for _, ns := range namespaces {
+		if t := ns.trend(redisTime); t.isWorse {
+			f.Evidence = append(f.Evidence, t.evidence())
+			return f
+		}
+	}
+	if s.RedisSeconds < slowRedisSeconds {
+		return nil
+	}
+	return f
+}
+
+// findRedisTrouble reports what the namespace suffers from Redis, under the finding of the service if there is one.
+func (e *examination) findRedisTrouble() {
+	t := &e.Traffic
+	requests := max(e.requests+float64(t.Writes), 1)
+	failed := e.take(is(cause.RedisError))
+	bypassed := e.take(is(cause.FillFailed, cause.Bypass.With("redis-down"), cause.Bypass.With("pending-invalidation")))
+	var effects []Finding
+	effect := func(applies bool, code, summary string) {
+		if applies {
+			effects = append(effects, Finding{Code: code, Summary: summary, Advice: "The operator can see the state of Redis with the command status."})
+		}
+	}
+	effect(isNotable(failed.N, e.requests), "reads-fail", percent(e.share(failed))+" of reads fail, because Redis fails or has corrupt values.")
+	effect(t.PendingInvalidations > 0, "invalidations-pending",
+		"Redis has not yet accepted "+plural(t.PendingInvalidations, "invalidation")+", so other instances may serve old values.")
+	effect(isNotable(t.FailedWrites, t.Writes), "writes-fail",
+		percent(ratio(t.FailedWrites, t.Writes))+" of writes and invalidations fail, because Redis does not accept them.")
+	weight, share := weightOfErrors, max((failed.N+float64(t.FailedWrites))/requests, weightOfDelays)
+	if effects == nil {
+		weight, share = weightOfDelays, 1-float64(t.MemoryHits)/requests
+	}
+	effect(isNotable(bypassed.N, e.requests), "redis-bypassed",
+		percent(e.share(bypassed))+" of reads call the loader without a fill, because Redis fails or refuses writes."+ended(bypassed))
+
+	full := e.service.Redis.finding()
+	evicts := slices.ContainsFunc(e.causes, func(c cause.Count) bool { return c.Cause == cause.Evicted && e.share(c) >= minFaultCost })
+	if effects == nil && !evicts && !e.service.Redis.isFilledBy(e.Name) {
+		full = nil
+	}
+	if root := cmp.Or(e.service.outage(), full, e.service.slowness(e.Namespace)); root != nil {
+		root.ofService = true
+		effects = slices.Insert(effects, 0, *root)
+	}
+	if effects == nil {
+		return
+	}
+	f := effects[0]
+	for _, other := range effects[1:] {
+		f.Evidence = append(f.Evidence, other.Summary)
+	}
+	e.add(f, weight, share)
 }

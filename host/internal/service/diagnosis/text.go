@@ -5,7 +5,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/cocache/cocache/internal/keystats"
 )
@@ -17,7 +16,7 @@ func percent(share float64) string {
 	if share > 0 && share < 0.005 {
 		return "under 1%"
 	}
-	return fmt.Sprintf("%.0f%%", 100*share)
+	return fmt.Sprintf("%.0f%%", 100*min(share, 1))
 }
 
 func plural[N int | uint64](n N, noun string) string {
@@ -57,17 +56,6 @@ func size(bytes int64) string {
 		return fmt.Sprintf("%.3g GiB", float64(bytes)/(1<<30))
 	}
 	return fmt.Sprintf("%.0f MiB", float64(bytes)/(1<<20))
-}
-
-// roundUp returns the first of the TTLs that people choose which is at least d.
-func roundUp(d time.Duration) time.Duration {
-	usual := []time.Duration{10 * time.Second, 30 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 6 * time.Hour}
-	for _, ttl := range usual {
-		if ttl >= d {
-			return ttl
-		}
-	}
-	return (d + 24*time.Hour - 1).Truncate(24 * time.Hour)
 }
 
 // quoted lists the first texts. They are already printable.

@@ -55,19 +55,26 @@ func (h histogram) percentiles(bounds []time.Duration) *Percentiles {
 // activity is what a report says about the traffic of a namespace.
 type activity struct {
 	totals.Counts
+	totals.Answers
 	RedisTimes histogram `json:"redisTimes,omitzero"`
 	LoadTimes  histogram `json:"loadTimes,omitzero"`
 	// LoadMicroseconds is the duration of all loads together.
 	LoadMicroseconds uint64 `json:"loadMicroseconds,omitempty"`
 }
 
-func activityOf(f figures.Figures) activity {
-	return activity{totals.Of(f), histogramOf(f.Times.Reads["l1"]), histogramOf(f.Times.Loads), f.Times.Loads.Nanoseconds / 1000}
+func (a *activity) sums() [5]*uint64 {
+	return [...]*uint64{&a.LoadMicroseconds, &a.NotFound, &a.Refusals, &a.ReadMicroseconds, &a.WaitMicroseconds}
+}
+
+func activityOf(f figures.Figures, answers totals.Answers) activity {
+	return activity{totals.Of(f), answers.With(f), histogramOf(f.Times.Reads["l1"]), histogramOf(f.Times.Loads), f.Times.Loads.Nanoseconds / 1000}
 }
 
 func (a activity) plus(b activity) activity {
 	a.Counts = a.Plus(b.Counts)
-	a.LoadMicroseconds += b.LoadMicroseconds
+	for i, sum := range a.sums() {
+		*sum += *b.sums()[i]
+	}
 	for i := range a.LoadTimes {
 		a.RedisTimes[i] += b.RedisTimes[i]
 		a.LoadTimes[i] += b.LoadTimes[i]
@@ -79,7 +86,9 @@ func (a activity) plus(b activity) activity {
 // an event that is being recorded, so a decrease counts as no growth.
 func (a activity) since(earlier activity) activity {
 	a.Counts = a.Since(earlier.Counts)
-	a.LoadMicroseconds -= min(a.LoadMicroseconds, earlier.LoadMicroseconds)
+	for i, sum := range a.sums() {
+		*sum -= min(*sum, *earlier.sums()[i])
+	}
 	for i := range a.LoadTimes {
 		a.RedisTimes[i] -= min(a.RedisTimes[i], earlier.RedisTimes[i])
 		a.LoadTimes[i] -= min(a.LoadTimes[i], earlier.LoadTimes[i])

@@ -26,6 +26,8 @@ import (
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/origins"
+	"github.com/cocache/cocache/host/internal/service/totals"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/wait"
 )
@@ -81,6 +83,8 @@ type Sample struct {
 	// Serial is unique, and changes when the counters restart from zero.
 	Serial   uint64
 	Figures  figures.Figures
+	Answers  totals.Answers
+	Causes   cause.Counts
 	KeyStats *keystats.Summary // may be nil
 	// ReadFigures is set instead of Figures if they have probably not changed. Reading them costs CPU
 	// time, so it is called only once in a while.
@@ -106,7 +110,7 @@ func (last reading) next(s *Sample, now time.Time) reading {
 		s.Figures = s.ReadFigures()
 	}
 	f := s.Figures
-	return reading{usage{activityOf(f), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now}
+	return reading{usage{activityOf(f, s.Answers), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now}
 }
 
 // Source describes this instance, and finds the others.
@@ -131,6 +135,8 @@ type report struct {
 	Total      usage             `json:"total"`   // includes the omitted namespaces
 	Namespaces []namespaceReport `json:"namespaces,omitempty"`
 	Omitted    int               `json:"omitted,omitempty"` // active namespaces beyond maxReported
+
+	RedisSeconds float32 `json:"redisSeconds,omitempty"` // of a round trip
 }
 
 type usage struct {
@@ -152,6 +158,7 @@ type namespaceReport struct {
 	usage
 	KeyStats *keystats.Summary `json:"keyStats,omitempty"`
 	Origins  []origins.Row     `json:"origins,omitempty"`
+	Causes   cause.Counts      `json:"causes,omitempty"`
 }
 
 // priority is 2 for a namespace with a problem, 1 for another that belongs in a report, and otherwise 0.
@@ -159,7 +166,7 @@ func (n *namespaceReport) priority(now time.Time) int {
 	switch {
 	case n.LastError != nil, n.StartError != "", n.Deployment != nil && n.Deployment.Error != "", n.Errors()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
 		return 2
-	case n.activity != activity{}, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
+	case n.activity != activity{}, n.Causes != nil, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
 		return 1
 	}
 	return 0
@@ -175,9 +182,10 @@ type Monitor struct {
 	id     string
 	source Source
 
-	mu       sync.Mutex
-	window   window             // guarded by mu
-	readings map[uint64]reading // guarded by mu; by Sample.Serial; replaced, never modified
+	mu         sync.Mutex
+	window     window             // guarded by mu
+	readings   map[uint64]reading // guarded by mu; by Sample.Serial; replaced, never modified
+	roundTrips roundTrips         // guarded by mu
 
 	reading singleflight.Group
 	latest  atomic.Pointer[Snapshot]
@@ -222,7 +230,11 @@ func (m *Monitor) publish(ctx context.Context) {
 		r.Namespaces, r.Omitted = r.Namespaces[:maxReported], len(r.Namespaces)-maxReported
 	}
 	if text, err := json.Marshal(r); err == nil { // only a time outside the years 0 to 9999 fails
+		began := time.Now()
 		m.refused.Store(writeReport(ctx, m.redis, records.Activity.Key(m.id), string(text)) != nil) // repeated at the next tick
+		m.mu.Lock()
+		m.roundTrips.add(time.Since(began))
+		m.mu.Unlock()
 	}
 	m.history.send(ctx)
 }
@@ -235,7 +247,7 @@ func (m *Monitor) measure(endPeriod bool) *report {
 	m.mu.Lock()
 	earlier := m.readings
 	m.mu.Unlock()
-	totals, readings := map[uint64]activity{}, make(map[uint64]reading, len(earlier))
+	counted, readings := map[uint64]activity{}, make(map[uint64]reading, len(earlier))
 	for s := range m.source.Samples() {
 		if s.LastError != nil && now.Sub(s.LastError.At) >= eventRetention {
 			s.LastError = nil
@@ -243,25 +255,26 @@ func (m *Monitor) measure(endPeriod bool) *report {
 		read := earlier[s.Serial].next(&s, now)
 		readings[s.Serial] = read
 		if read.activity != (activity{}) {
-			totals[s.Serial] = read.activity
+			counted[s.Serial] = read.activity
 		}
 		ids = append(ids, s.Serial)
-		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins})
+		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins, s.Causes})
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.readings = readings
+	r.RedisSeconds = m.roundTrips.median()
 	if endPeriod {
-		grown := m.window.advance(now, totals)
+		grown := m.window.advance(now, counted)
 		for i, id := range ids {
-			m.history.record(now, r.Namespaces[i].Description, grown[id])
+			m.history.record(now, &r.Namespaces[i], grown[id])
 		}
-		m.history.advance(now)
+		m.history.advance(now, r.RedisSeconds)
 	}
 	r.Seconds = max(now.Sub(m.window.start()).Seconds(), 1)
 	for i, id := range ids {
-		r.Namespaces[i].activity = m.window.recent(id, totals[id])
+		r.Namespaces[i].activity = m.window.recent(id, counted[id])
 		r.Total = r.Total.plus(r.Namespaces[i].usage)
 	}
 	return r

@@ -71,10 +71,13 @@ type minute struct {
 	Namespaces map[string]namespaceMinute `json:"namespaces,omitempty"` // by storage name
 	Truncated  bool                       `json:"truncated,omitempty"`
 	Changes    []ChangeMark               `json:"changes,omitempty"` // with storage names
+
+	RedisSeconds float32 `json:"redisSeconds,omitempty"` // at its end
 }
 
 type namespaceMinute struct {
 	Point
+	Period   *Period              `json:"period,omitempty"`   // may be nil
 	Deployed map[uint64]time.Time `json:"deployed,omitempty"` // by version
 }
 
@@ -85,6 +88,7 @@ func (m *minute) add(name string, part namespaceMinute) {
 	}
 	sum := m.Namespaces[name]
 	sum.Point = sum.plus(part.Point)
+	sum.Period = sum.Period.plus(part.Period)
 	if sum.Deployed == nil && part.Deployed != nil {
 		sum.Deployed = map[uint64]time.Time{}
 	}
@@ -95,6 +99,7 @@ func (m *minute) add(name string, part namespaceMinute) {
 // trim keeps maxReported namespaces. The tenants take turns, and each keeps those with deployments,
 // then those with failures, and then the busiest.
 func (m *minute) trim() {
+	m.trimMeasures()
 	if len(m.Namespaces) <= maxReported {
 		return
 	}
@@ -126,6 +131,7 @@ func sumOf(text string, own *minute) *minute {
 		}
 		seen[m.Instance] = true
 		sum.Total, sum.Truncated = sum.Total.plus(m.Total), sum.Truncated || m.Truncated
+		sum.RedisSeconds = max(sum.RedisSeconds, m.RedisSeconds)
 		for name, part := range m.Namespaces {
 			sum.add(name, part)
 		}
@@ -161,7 +167,7 @@ type history struct {
 }
 
 // record counts the growth of a namespace's counters in the current minute, and notes a new deployment.
-func (h *history) record(now time.Time, d Description, grown activity) {
+func (h *history) record(now time.Time, d *namespaceReport, grown activity) {
 	part := namespaceMinute{Point: pointOf(grown)}
 	if live := d.Deployment; live != nil && now.Sub(live.Time) < time.Minute {
 		part.Deployed = map[uint64]time.Time{live.Version: live.Time}
@@ -172,12 +178,18 @@ func (h *history) record(now time.Time, d Description, grown activity) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.current.Total = h.current.Total.plus(part.Point)
+	part.Period = &Period{Measures: measuresOf(grown)}
 	h.current.add(d.Name, part)
+	sum := h.current.Namespaces[d.Name].Period
+	sum.Origins = nil // a row covers up to a minute, so the latest stands for this one
+	for _, row := range d.Origins {
+		sum.addOrigin(row.Origin, measuresOfOrigin(row.Counts))
+	}
 }
 
 // advance ends the current minute if now is in a later one. If the clock is set back, the minute
 // lasts longer.
-func (h *history) advance(now time.Time) {
+func (h *history) advance(now time.Time, redisSeconds float32) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if minuteOf(now) <= h.number {
@@ -185,6 +197,7 @@ func (h *history) advance(now time.Time) {
 	}
 	if ended := h.current; len(ended.Namespaces)+len(ended.Changes) > 0 {
 		ended.Instance = h.id
+		ended.RedisSeconds = redisSeconds
 		ended.trim()
 		h.unsent[h.number] = &ended
 	}

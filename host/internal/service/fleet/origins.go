@@ -24,6 +24,9 @@ type Origin struct {
 	sum origins.Counts
 }
 
+// Counts returns the sum of the instances' rows.
+func (o *Origin) Counts() origins.Counts { return o.sum }
+
 func (o *Origin) add(counts origins.Counts) {
 	c := o.sum.Plus(counts)
 	var times histogram

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/service/totals"
+	"github.com/cocache/cocache/internal/cause"
 )
 
 // Traffic is the activity of the last minute. A count of zero is omitted.
@@ -58,6 +59,8 @@ type View struct {
 	Instances  []Instance  `json:"instances,omitempty"`
 	Total      Traffic     `json:"total"`
 	Namespaces []Namespace `json:"namespaces"` // sorted by name
+	// RedisSeconds is the median round trip to Redis of the instance for which that is longest.
+	RedisSeconds float32 `json:"-"`
 }
 
 // Instance is one instance in a View.
@@ -77,6 +80,9 @@ type Namespace struct {
 	Origins []Origin `json:"origins,omitempty"`
 	// Instances is set only for Viewer.Detail. It omits other instances on which the namespace is idle.
 	Instances []Share `json:"instances,omitempty"`
+
+	Storage string       `json:"-"` // its storage name
+	Causes  cause.Counts `json:"-"`
 }
 
 // Share is the part of a namespace that is on one instance.
@@ -115,6 +121,7 @@ func (s *Snapshot) View(viewer Viewer) View {
 			v.Unreported++
 			continue
 		}
+		v.RedisSeconds = max(v.RedisSeconds, r.RedisSeconds)
 		v.Truncated = v.Truncated || r.Omitted > 0
 		if viewer.SeesAll {
 			v.Total.add(r.Total, r.Seconds)
@@ -128,7 +135,7 @@ func (s *Snapshot) View(viewer Viewer) View {
 				v.Total.add(part.usage, r.Seconds)
 			}
 			if byName[name] == nil {
-				byName[name] = &Namespace{Description: Description{Name: name, Type: part.Type}}
+				byName[name] = &Namespace{Description: Description{Name: name, Type: part.Type}, Storage: part.Name}
 			}
 			byName[name].add(part, r.Seconds, instance, name == viewer.Detail)
 		}
@@ -151,6 +158,9 @@ func instanceOf(member Member, r *report) Instance {
 func (n *Namespace) add(part namespaceReport, seconds float64, instance string, detail bool) {
 	n.Traffic.add(part.usage, seconds)
 	n.addOrigins(part.Origins)
+	for _, c := range part.Causes {
+		n.Causes.Add(c)
+	}
 	if n.Engine == "" {
 		n.Engine = part.Engine
 	}

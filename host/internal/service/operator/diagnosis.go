@@ -19,8 +19,7 @@ func (o *Operator) Diagnose(ctx context.Context, viewer fleet.Viewer, storage st
 	if len(namespaces) > 0 {
 		ns = namespaces[0]
 	}
-	ns.History = o.Fleet.Hour(ctx).Chart(viewer)
-	if ns.KeyStats.Misses.Invalidated > 0 {
+	if ns.Causes != nil {
 		log, _ := o.Invalidations.Read(ctx, storage) // without it, the findings name no sender
 		ns.Invalidations = log.Entries
 	}
@@ -31,28 +30,24 @@ func (o *Operator) Diagnose(ctx context.Context, viewer fleet.Viewer, storage st
 func (o *Operator) Rank(ctx context.Context, viewer fleet.Viewer) diagnosis.Ranking {
 	viewer = o.withoutDeletedTenants(viewer)
 	service, namespaces := o.gather(ctx, viewer)
-	hour := o.Fleet.Hour(ctx)
-	for _, ns := range namespaces {
-		if ns.NeedsHistory() {
-			viewer.Detail = ns.Name
-			ns.History = hour.Chart(viewer)
-		}
-	}
 	return service.Rank(namespaces)
 }
 
 // gather returns what the client may know of the service, and of its namespaces or of viewer.Detail.
 func (o *Operator) gather(ctx context.Context, viewer fleet.Viewer) (*diagnosis.Service, []*diagnosis.Namespace) {
 	snapshot := o.Fleet.Snapshot(ctx)
-	service := &diagnosis.Service{View: snapshot.View(viewer)}
+	service := &diagnosis.Service{View: snapshot.View(viewer), Definition: o.Registry.Definition}
 	if viewer.SeesAll {
 		service.Redis = o.redisForDiagnosis(ctx)
 	}
-	keyStats := snapshot.KeyStats(viewer)
+	keyStats, hour := snapshot.KeyStats(viewer), o.Fleet.Hour(ctx)
 	var namespaces []*diagnosis.Namespace
 	for _, ns := range service.Namespaces {
 		if viewer.Detail == "" || ns.Name == viewer.Detail {
-			namespaces = append(namespaces, &diagnosis.Namespace{Namespace: ns, KeyStats: keyStats[ns.Name], ShowKeys: viewer.SeesKeys(ns.Name)})
+			known := &diagnosis.Namespace{Namespace: ns, KeyStats: keyStats[ns.Name], ShowKeys: viewer.SeesKeys(ns.Name)}
+			known.Present = service.Present(&ns)
+			known.Past, known.Changes = hour.Past(ns.Storage)
+			namespaces = append(namespaces, known)
 		}
 	}
 	return service, namespaces

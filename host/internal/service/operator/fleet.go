@@ -35,6 +35,8 @@ func (o *Operator) Samples() iter.Seq[fleet.Sample] {
 				s.Figures = o.Figures(name)
 			}
 			s.KeyStats = v.KeyStats()
+			s.Causes = v.Causes()
+			s.Answers = v.Answers()
 			s.StartError = v.StartError()
 			s.Origins, s.SlowestLoad = v.Origins().Recent()
 			s.LastError, _ = v.Counters().LastFailure()

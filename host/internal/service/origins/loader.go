@@ -8,7 +8,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// Loader returns l with its requests counted in m, and its timeouts annotated. l may be nil.
+// Loader returns l with its requests counted in m, and its errors annotated. l may be nil.
 func (m *Meter) Loader(l loader.Loader) loader.Loader {
 	if l == nil {
 		return nil
@@ -27,7 +27,7 @@ type metered struct {
 func (l metered) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
 	ctx, call := outbound.Track(ctx, l.meter)
 	result, err := l.loader.Load(ctx, req)
-	return result, annotateTimeout(ctx, call, err)
+	return result, annotate(ctx, call, err)
 }
 
 type meteredBatch struct {
@@ -39,12 +39,12 @@ func (l meteredBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loa
 	ctx, call := outbound.Track(ctx, l.meter)
 	outcomes, err := l.batch.LoadAll(ctx, reqs)
 	for i := range outcomes {
-		outcomes[i].Err = annotateTimeout(ctx, call, outcomes[i].Err)
+		outcomes[i].Err = annotate(ctx, call, outcomes[i].Err)
 	}
-	return outcomes, annotateTimeout(ctx, call, err)
+	return outcomes, annotate(ctx, call, err)
 }
 
-func annotateTimeout(ctx context.Context, call *outbound.Call, err error) error {
+func annotate(ctx context.Context, call *outbound.Call, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -52,5 +52,5 @@ func annotateTimeout(ctx context.Context, call *outbound.Call, err error) error 
 	if ofLoader && failure.Kind == loader.TimedOut || outbound.IsDue(ctx) {
 		return call.Annotate(err)
 	}
-	return err
+	return call.Blame(err)
 }

@@ -2,12 +2,14 @@
 package origins
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/outbound"
 )
 
@@ -35,8 +37,21 @@ type Counts struct {
 	Failures uint32     `json:"failures,omitempty"`
 	Timeouts uint32     `json:"timeouts,omitempty"`
 	Canceled uint32     `json:"canceled,omitempty"`
-	Times    [12]uint32 `json:"times"`   // by figures.LoadBounds, and then the longer ones
-	Slowest  float32    `json:"slowest"` // in seconds
+	Times    [12]uint32 `json:"times"`             // by figures.LoadBounds, and then the longer ones
+	Slowest  float32    `json:"slowest"`           // in seconds
+	Seconds  float32    `json:"seconds,omitempty"` // of all together
+	// Refusals are among the 4xx. The two statuses are those of the last refusal and of the last 5xx.
+	Refusals      uint32 `json:"refusals,omitempty"`
+	RefusalStatus uint16 `json:"refusalStatus,omitempty"`
+	ErrorStatus   uint16 `json:"errorStatus,omitempty"`
+}
+
+// Requests returns their number.
+func (c Counts) Requests() (n uint32) {
+	for _, inBucket := range c.Times {
+		n += inBucket
+	}
+	return n
 }
 
 // Plus returns the sum of both.
@@ -51,6 +66,10 @@ func (c Counts) Plus(d Counts) Counts {
 	c.Timeouts += d.Timeouts
 	c.Canceled += d.Canceled
 	c.Slowest = max(c.Slowest, d.Slowest)
+	c.Seconds += d.Seconds
+	c.Refusals += d.Refusals
+	c.RefusalStatus = cmp.Or(c.RefusalStatus, d.RefusalStatus)
+	c.ErrorStatus = cmp.Or(c.ErrorStatus, d.ErrorStatus)
 	return c
 }
 
@@ -111,6 +130,13 @@ func (m *Meter) Request(origin string, outcome outbound.Outcome, took time.Durat
 	default:
 		c.Statuses[min(max(int(outcome)/100, 1), len(c.Statuses))-1]++
 	}
+	if httpvalue.IsRefusal(int(outcome)) {
+		c.Refusals++
+		c.RefusalStatus = uint16(outcome)
+	} else if httpvalue.IsServerError(int(outcome)) {
+		c.ErrorStatus = uint16(outcome)
+	}
+	c.Seconds += float32(took.Seconds())
 	bucket, _ := slices.BinarySearch(figures.LoadBounds, took)
 	c.Times[bucket]++
 	c.Slowest = max(c.Slowest, float32(took.Seconds()))

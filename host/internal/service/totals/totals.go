@@ -35,6 +35,27 @@ type Responses struct {
 	ServerErrors  uint64 `json:"5xx,omitempty"`
 }
 
+// Answers are further counts of what readers get, for the diagnosis.
+type Answers struct {
+	NotFound uint64 `json:"notFound,omitempty"`
+	// Refusals are the responses of routes in which an origin or a loader refuses the request.
+	Refusals         uint64 `json:"refusals,omitempty"`
+	ReadMicroseconds uint64 `json:"readMicroseconds,omitempty"` // hits in memory are not timed
+	WaitMicroseconds uint64 `json:"waitMicroseconds,omitempty"` // for a lease or a slot
+}
+
+// With completes what routes and slots have counted. A missing key on a route is also a 404, so those are not added.
+func (a Answers) With(f figures.Figures) Answers {
+	var absent uint64
+	for source, outcomes := range f.Reads {
+		absent += outcomes["absent"]
+		a.ReadMicroseconds += f.Times.Reads[source].Nanoseconds / 1000
+	}
+	a.NotFound = max(a.NotFound, absent)
+	a.WaitMicroseconds += f.Times.LeaseWaits.Nanoseconds / 1000
+	return a
+}
+
 // NamespaceRateLimit is the name in figures.Figures.LimitedResponses of the limit that RateLimited counts too.
 const NamespaceRateLimit = "rate-limit.per-second"
 

@@ -185,6 +185,23 @@ tests:
           - { labels: '{alertname="CocacheLoaderFailing",cocache_namespace="broken"}', value: 1 }
           - { labels: '{alertname="CocacheReadsFailing",cocache_namespace="shop/small"}', value: 1 }
 
+  - name: a refusing origin and a slow Redis
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
+      - { series: 'cocache_origin_refusals_ratio{cocache_namespace="expired"}', values: 1x20 }
+      - { series: 'cocache_origin_refusals_ratio{cocache_namespace="visitors"}', values: 0.1x20 }
+      - { series: 'cocache_redis_script_duration_seconds_bucket{instance="far",le="0.1"}', values: 0x20 }
+      - { series: 'cocache_redis_script_duration_seconds_bucket{instance="far",le="+Inf"}', values: 0+60x20 }
+      - { series: 'cocache_redis_script_duration_seconds_bucket{instance="near",le="0.001"}', values: 0+59x20 }
+      - { series: 'cocache_redis_script_duration_seconds_bucket{instance="near",le="+Inf"}', values: 0+60x20 }
+    promql_expr_test:
+      - expr: count by (alertname, cocache_namespace, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="CocacheOriginRefusing",cocache_namespace="expired"}', value: 1 }
+          - { labels: '{alertname="CocacheRedisSlow",instance="far"}', value: 1 }
+
   - name: memory
     interval: 1m
     input_series:

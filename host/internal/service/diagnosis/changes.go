@@ -1,0 +1,146 @@
+package diagnosis
+
+// This file names the change after which a finding has begun, and the settings that are in force.
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/totals"
+	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/units"
+)
+
+// suspects are the kinds of changes that can cause a finding.
+type suspects uint8
+
+const (
+	ofCode suspects = 1 << iota
+	ofSettings
+	ofSecrets
+	ofAny = ofCode | ofSettings | ofSecrets
+)
+
+const (
+	// rolloutTime is how long a change may take to show, while loads succeed.
+	rolloutTime = 15 * time.Second
+	// clockSlack covers whole seconds, the clocks of instances, and a reload that is noted when it has ended.
+	clockSlack = 3 * time.Second
+)
+
+// onsetOf returns when a cause has begun. If that was not recorded, it takes the time from the first figure that is worse.
+func (e *examination) onsetOf(c cause.Count, figures ...figure) onset {
+	if c.Healthy != 0 {
+		return onset{time.Unix(c.Healthy, 0).Add(-rolloutTime), time.Unix(c.First, 0).Add(clockSlack)}
+	}
+	for _, f := range figures {
+		if t := e.trend(f); t.isWorse {
+			return t.onset
+		}
+	}
+	return onset{}
+}
+
+// blameChange puts the latest suspect change first, if the finding began with it and it is still in force.
+func (e *examination) blameChange(f *Finding) {
+	var blamed time.Time
+	var what, undo string
+	fits := func(kind suspects, at time.Time) bool {
+		return f.suspects&kind != 0 && at.After(f.onset.after) && at.Before(f.onset.before) && at.After(blamed)
+	}
+	for _, c := range e.Changes {
+		if kind := kindOf(c); fits(kind, c.Time) && !e.isSuperseded(c) {
+			blamed = c.Time
+			what, undo = e.describe(c)
+		}
+	}
+	if d := e.Deployment; d != nil && fits(ofCode, d.Time) && e.hadCodeBefore(d) {
+		blamed = d.Time
+		what = fmt.Sprint("deployment ", d.Version)
+		if d.Token != "" {
+			what += " by token " + d.Token
+		}
+		undo = fmt.Sprintf("To undo it, run: cocache-run rollback %s %d", e.Name, d.Version-1)
+		if f.isCached {
+			undo += " --invalidate"
+		}
+	}
+	if what != "" {
+		f.Summary = fmt.Sprintf("This began right after %s at %s. %s", what, blamed.UTC().Format("15:04:05 MST"), f.Summary)
+		f.Advice, f.PredictedHitRatio = undo, nil
+	}
+}
+
+// hadCodeBefore reports whether a rollback is possible, and would not bring back what was rolled back.
+func (e *examination) hadCodeBefore(d *fleet.Deployment) bool {
+	configured := e.definition().Loader
+	return d.RollbackTo == nil && (d.Version > 1 || configured != nil && configured.Engine != "")
+}
+
+func kindOf(c fleet.Change) suspects {
+	if c.Kind == fleet.SecretChanged {
+		return ofSecrets
+	}
+	return ofSettings
+}
+
+// isSuperseded allows for instances that reload one after the other.
+func (e *examination) isSuperseded(c fleet.Change) bool {
+	for _, later := range e.Changes {
+		if later.Kind == c.Kind && later.Name == c.Name && later.Time.Sub(c.Time) > rolloutTime {
+			return true
+		}
+	}
+	return false
+}
+
+func (e *examination) describe(c fleet.Change) (what, undo string) {
+	const reload = ", and run on each instance: cocache-run reload"
+	switch tenant := nsname.Parse(e.Storage).Tenant; {
+	case c.Kind == fleet.PlanChanged:
+		return "a change of the plan " + c.Name, "To undo it, the operator can restore the plan with cocache-run reload, " +
+			"or assign the previous one with cocache-run tenant apply."
+	case c.Kind == fleet.SecretChanged && tenant != "":
+		return "a change of the secret " + c.Name, fmt.Sprintf("To store a valid value, run: cocache-run secret put %s %s", tenant, c.Name)
+	case c.Kind == fleet.SecretChanged:
+		return "a reload that changed the secret " + c.Name, "To undo it, restore a valid value" + reload
+	case tenant != "":
+		return "a change of the definition", fmt.Sprintf("To undo it, run: cocache-run tenant apply %s PREVIOUS-FILE", tenant)
+	}
+	return "a reload that changed the namespace or its routes", "To undo it, restore the previous configuration" + reload
+}
+
+// setting adds the value in force to the name of a setting, unless it has one or that is unknown.
+func (e *examination) setting(name string) string {
+	d := e.definition()
+	p := &d.Policy
+	value := map[string]string{
+		"ttl": policy.Text(p.TTL), "absent-ttl": policy.Text(p.AbsentTTL), "max-ttl": policy.Text(p.MaxTTL),
+		"lease-ttl": policy.Text(p.LeaseTTL), "lease-wait": policy.Text(p.LeaseWait), "loads.timeout": policy.Text(p.Loads.Timeout),
+		"local.max-age":     policy.Text(p.Local.MaxAge),
+		"storage.max-bytes": units.SizeText(d.Storage.MaxBytes), "limits.max-value-bytes": units.SizeText(p.Limits.MaxValueBytes),
+		totals.NamespaceRateLimit: fmt.Sprint(d.RateLimit.PerSecond), "loads.max-concurrent": fmt.Sprint(p.Loads.MaxConcurrent),
+	}[name]
+	if value == "" || value[0] == '0' {
+		return name
+	}
+	return name + " = " + value
+}
+
+// raise advises a higher value for a setting, which may have its value attached.
+func (e *examination) raise(setting string) string {
+	name, _, _ := strings.Cut(setting, " ")
+	if name == "loads.max-queued" || name == "loads.queue-wait" { // a longer queue would be as full
+		return "If the origin can take more requests at once, raise " + e.setting("loads.max-concurrent") + "."
+	}
+	var plan string
+	if nsname.Parse(e.Storage).Tenant != "" {
+		plan = ", which the tenant's plan may set or bound."
+	}
+	return "Raise " + name + cmp.Or(plan, ".")
+}

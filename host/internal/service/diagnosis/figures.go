@@ -1,0 +1,139 @@
+package diagnosis
+
+// This file has the figures that describe what readers get, and the one method that compares each with its past.
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/service/fleet"
+)
+
+// A minute has a figure only if it has had this many events.
+const (
+	minReads = 20
+	minLoads = 3
+)
+
+// figure is a share or a mean duration, of which less is better.
+type figure struct {
+	name string
+	of   func(*fleet.Period) float64 // NaN without enough events
+	text func(float64) string
+	// A value is worse than another if it is factor times that, and at least margin more.
+	factor, margin float64
+}
+
+func mean(sum, count, minCount float32) float64 {
+	if count < minCount {
+		return math.NaN()
+	}
+	return float64(sum / count)
+}
+
+func perRead(m fleet.Measure) func(*fleet.Period) float64 {
+	return func(p *fleet.Period) float64 { return mean(p.Measures[m], p.Measures[fleet.Reads], minReads) }
+}
+
+func perLoad(of fleet.Measures, m fleet.Measure) float64 {
+	return mean(of[m], of[fleet.Loads], minLoads)
+}
+
+var (
+	errorShare    = figure{"Errors", perRead(fleet.Errors), percent, 2, 0.01}
+	refusedShare  = figure{"Refusals of origins", perRead(fleet.Refusals), percent, 2, 0.1}
+	notFoundShare = figure{"Not found", perRead(fleet.NotFound), percent, 2, 0.2}
+	missShare     = figure{"Not hits", perRead(fleet.Misses), percent, 1.5, 0.1}
+	redisShare    = figure{"Hits from memory", func(p *fleet.Period) float64 {
+		return 1 - mean(p.Measures[fleet.MemoryHits], p.Measures[fleet.Reads]-p.Measures[fleet.Misses], minReads)
+	}, func(share float64) string { return percent(1 - share) }, 1.5, 0.3}
+
+	readTime  = figure{"Mean read", perRead(fleet.ReadSeconds), duration, 3, 0.02}
+	waitTime  = figure{"Mean wait for a lease or slot", perRead(fleet.WaitSeconds), duration, 3, 0.05}
+	loadTime  = figure{"Mean load", func(p *fleet.Period) float64 { return perLoad(p.Measures, fleet.LoadSeconds) }, duration, 3, 0.1}
+	redisTime = figure{"Round trip to Redis", func(p *fleet.Period) float64 {
+		if p.RedisSeconds == 0 {
+			return math.NaN()
+		}
+		return float64(p.RedisSeconds)
+	}, duration, 3, 0.02}
+)
+
+func originTime(origin string) figure {
+	of := func(p *fleet.Period) float64 { return perLoad(p.Origins[origin], fleet.LoadSeconds) }
+	return figure{"Mean request to " + origin, of, duration, loadTime.factor, loadTime.margin}
+}
+
+func originRefusals(origin string) figure {
+	of := func(p *fleet.Period) float64 { return perLoad(p.Origins[origin], fleet.Refusals) }
+	return figure{"Refusals of " + origin, of, percent, 3, 0.2}
+}
+
+// trend is a figure now, and at its best in the last hour. Either may be NaN.
+type trend struct {
+	figure
+	now, before float64
+	isWorse     bool
+	onset       onset // zero unless it is worse
+}
+
+// onset is the time span in which something has begun.
+type onset struct{ after, before time.Time }
+
+func (ns *Namespace) trend(f figure) trend {
+	t := trend{figure: f, now: f.of(&ns.Present), before: math.NaN()}
+	past := slices.DeleteFunc(slices.Clone(ns.Past), func(p fleet.Period) bool { return math.IsNaN(f.of(&p)) })
+	if len(past) == 0 {
+		return t
+	}
+	values := make([]float64, len(past))
+	for i := range past {
+		values[i] = f.of(&past[i])
+	}
+	t.before = slices.Sorted(slices.Values(values))[len(values)/10] // a few minutes are good by chance
+	t.isWorse = t.now >= t.before*f.factor && t.now >= t.before+f.margin
+	for i, value := range values {
+		if t.isWorse && value <= t.before+(t.now-t.before)/5 {
+			t.onset = onset{past[i].Start, time.Now()}
+			if i+1 < len(past) {
+				t.onset.before = past[i+1].Start.Add(time.Minute)
+			}
+		}
+	}
+	return t
+}
+
+// evidence returns "" unless the figure is worse.
+func (t *trend) evidence() string {
+	if !t.isWorse {
+		return ""
+	}
+	return t.name + ": " + t.text(t.now) + ", against " + t.text(t.before) + " " + t.ago() + "."
+}
+
+func (t *trend) ago() string {
+	return plural(max(int(time.Since(t.onset.after).Minutes()), 1), "minute") + " ago"
+}
+
+// Figure is one measure of what readers get. Before is set only if it was better then.
+type Figure struct {
+	Name   string `json:"name"`
+	Now    string `json:"now"`
+	Before string `json:"before,omitempty"`
+}
+
+func (ns *Namespace) figures() (all []Figure) {
+	figures := []figure{errorShare, refusedShare, notFoundShare, missShare, redisShare, readTime, redisTime, waitTime, loadTime}
+	for _, o := range ns.Origins {
+		figures = append(figures, originTime(o.Origin))
+	}
+	for _, f := range figures {
+		if t := ns.trend(f); t.isWorse {
+			all = append(all, Figure{f.name, f.text(t.now), f.text(t.before)})
+		} else if !math.IsNaN(t.now) {
+			all = append(all, Figure{Name: f.name, Now: f.text(t.now)})
+		}
+	}
+	return all
+}

@@ -1,0 +1,107 @@
+package diagnosis
+
+// This file has the findings on slow reads. It names the innermost slow part: an origin, the loader, or the wait for a load.
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cocache/cocache/internal/cause"
+)
+
+// slowSeconds is slow even if it has never been faster, provided that many readers wait for it.
+const slowSeconds = 1.0
+
+// followsFromDelay matches what slow loads lead to.
+func followsFromDelay(c cause.Cause) bool {
+	isQueue := c.Code() == cause.Limit && strings.HasPrefix(c.Subject(), "loads.")
+	return isQueue || is(cause.Timeout, cause.Bypass.With("lease-wait"), cause.Stale.With("soft-timeout"))(c)
+}
+
+func (e *examination) isSlow(t *trend) bool {
+	return t.isWorse || t.now >= slowSeconds && e.Traffic.Reads > 0 && e.hitRatio <= 1-minCost
+}
+
+// addSlow weighs a finding by the time that readers lose, unless reads fail because of it.
+func (e *examination) addSlow(f Finding, t *trend) {
+	f.onset = t.onset
+	f.Evidence = append(f.Evidence, t.evidence(), new(e.trend(readTime)).evidence())
+	if t.isWorse {
+		e.take(is(cause.Bypass.With("lease-wait"), cause.Stale))
+		if failed := e.take(followsFromDelay); isNotable(failed.N, e.requests) {
+			f.Evidence = append(f.Evidence, percent(e.share(failed))+" of reads therefore fail at "+failed.Cause.Subject()+".")
+			e.add(f, weightOfErrors, max(e.share(failed), weightOfDelays*(1-e.hitRatio)))
+			return
+		}
+	}
+	weight := weightOfDelays
+	if !t.isWorse && e.misses.isWorse { // it is as slow as ever, and the misses are what has changed
+		weight = weightOfMisses / 2
+	}
+	e.add(f, weight, 1-e.hitRatio)
+}
+
+func (e *examination) findSlowOrigins() {
+	if e.has("origin-slow") {
+		return
+	}
+	for _, o := range e.Origins {
+		if t := e.trend(originTime(o.Origin)); e.isSlow(&t) {
+			e.addSlow(Finding{
+				Code:    "origin-slow",
+				Summary: fmt.Sprintf("The origin %s is slow.", o.Origin),
+				Evidence: []string{fmt.Sprintf("Of %s, the median took about %s, and the 90th percentile %s.",
+					plural(o.Requests, "request"), duration(o.Latency.P50), duration(o.Latency.P90))},
+				Advice: "Check that origin.",
+			}, &t)
+		}
+	}
+}
+
+func (e *examination) findSlowLoads() {
+	if len(e.findings) > 0 && !e.has("not-found", "reads-refused") { // failing loads take another time than others
+		return
+	}
+	if t := e.trend(loadTime); e.isSlow(&t) {
+		f := Finding{Code: "loads-slow", suspects: ofCode | ofSettings}
+		f.Summary = fmt.Sprintf("Loads take %s on average, and no origin has become slower.", duration(t.now))
+		for _, o := range e.Origins {
+			if seconds := o.Counts().Seconds; seconds > 0 {
+				f.Evidence = append(f.Evidence, fmt.Sprintf("A request to %s takes %s.", o.Origin, duration(float64(seconds)/float64(o.Requests))))
+			}
+		}
+		e.addSlow(f, &t)
+	} else if t := e.trend(waitTime); e.isSlow(&t) && !e.misses.isWorse {
+		e.addSlow(Finding{
+			Code:     "reads-wait",
+			Summary:  fmt.Sprintf("Reads wait %s on average for a lease, or for a slot of %s.", duration(t.now), e.setting("loads.max-concurrent")),
+			suspects: ofSettings,
+		}, &t)
+	}
+}
+
+// findMemoryMisses reports hits that have moved from memory to Redis. With fewer hits, that is only a symptom.
+func (e *examination) findMemoryMisses() {
+	t := e.trend(redisShare)
+	evicts := e.Traffic.Evictions > e.Traffic.RedisHits/2
+	isMost := t.now >= mostShare && evicts
+	if len(e.findings) > 0 || !isMost && (!t.isWorse || e.misses.isWorse) {
+		return
+	}
+	f := Finding{Code: "memory-misses", Evidence: []string{t.evidence()}, suspects: ofSettings, onset: t.onset}
+	f.Summary = "Only " + t.text(t.now) + " of the hits come from memory, and the others from Redis."
+	switch local := e.service.Definition(e.Storage).Policy.Local; { // without the defaults of the library
+	case local.Disabled:
+		f.Evidence = append(f.Evidence, "The namespace's local tier is off.")
+	case !evicts:
+		f.Evidence = append(f.Evidence, "Memory has room, and keeps an unused value for "+e.setting("local.max-age")+".")
+	case local.MaxBytes > 0 || local.MaxEntries > 0:
+		f.Advice = "Raise or remove the namespace's local.max-bytes and local.max-entries."
+	default:
+		f.Advice = "Give the instances more memory."
+	}
+	if evicts {
+		f.Summary += " Memory evicts " + short(e.Traffic.EvictionsPerSecond) + " values a second."
+	}
+	e.add(f, weightOfRedisHits, t.now*e.hitRatio)
+}
