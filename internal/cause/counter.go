@@ -47,7 +47,7 @@ func (all *Counts) Add(c Count) {
 	}
 }
 
-// Counter belongs to one namespace. The zero Counter is ready, and a nil one counts nothing. It is safe for concurrent use.
+// Counter belongs to one namespace. The zero Counter is ready, and it is safe for concurrent use.
 type Counter struct {
 	mu      sync.Mutex // guards all fields
 	rows    []row
@@ -62,9 +62,6 @@ type row struct {
 
 // Add counts a read.
 func (c *Counter) Add(cause Cause) {
-	if c == nil {
-		return
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.advance()

@@ -187,17 +187,6 @@ func TestPredictionWithoutAParameter(t *testing.T) {
 	}
 }
 
-func TestPredictionWithALongerTTL(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		before, after := newFleet(2, 2*time.Second), newFleet(2, time.Minute)
-		key := before.zipf(3000)
-		got := before.run(4*time.Minute, 100, func() { before.read(key()) })
-		after.run(4*time.Minute, 100, func() { after.read(key()) })
-		gain := (1 - before.hitRatio()) * got.Misses.Expired / got.Misses.Sum() * got.Details.Expiries.AvoidedWith(after.ttl)
-		wantNear(t, "the predicted hit ratio", before.hitRatio()+gain, after.hitRatio())
-	})
-}
-
 func TestMostFrequentKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet(2, time.Hour)
@@ -268,7 +257,7 @@ func TestWhichParametersAreSuspected(t *testing.T) {
 	for n := range 100 {
 		key := fmt.Sprintf("/p?token=%d&utm_source=mail&order=%[1]d", n)
 		ns.Read(key)
-		ns.Loaded(Load{Key: key, Body: fmt.Sprint(n), TTL: time.Hour, Missed: true})
+		ns.Loaded(Load{Key: key, Value: fmt.Sprint(n), TTL: time.Hour, Missed: true})
 	}
 	s.Advance()
 	if got := ns.details.query.suspects; !slices.Equal(got, []string{"order", "utm_source"}) {
@@ -336,7 +325,7 @@ func TestMemoryOfManyBusyNamespaces(t *testing.T) {
 				ns.Read(key)
 				ns.Loaded(Load{Key: key, Tags: []string{key}, TTL: time.Hour, Missed: true})
 				ns.Changed([]string{key, tagFrameKey + key})
-				ns.Passed(key, "credentials", []string{fmt.Sprint("_ga", n)})
+				ns.Passed(Pass{Key: key, Path: fmt.Sprint("/", n, "/"), Content: Asset, Cookies: []string{fmt.Sprint("_ga", n)}})
 			}
 		}
 		most = max(most, heapBytes()-before)

@@ -1,24 +1,38 @@
 package diagnosis
 
+// The incidents of package host cover the causes. These tests cover what needs a fleet, a real Redis or a long past.
+
 import (
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
 )
 
-// cacheWith has 1000 reads, of which those that are not hits are loads with the given causes.
-func cacheWith(hits uint64, misses keystats.Misses) *Namespace {
-	ns := &Namespace{ShowKeys: true, KeyStats: keystats.Summary{Misses: misses, Details: new(keystats.Details)}}
+func serviceWith(view fleet.View) *Service {
+	return &Service{View: view, Definition: func(string) config.Namespace { return config.Namespace{} }}
+}
+
+// cacheWith has 1000 reads, of which those that are not hits have one cause.
+func cacheWith(hits uint64, why cause.Cause) *Namespace {
+	ns := &Namespace{ShowKeys: true, KeyStats: keystats.Summary{Details: new(keystats.Details)}}
 	ns.Name, ns.Type = "users", "cache"
 	ns.Traffic.Reads = 1000
 	ns.Traffic.MemoryHits = hits
-	ns.Traffic.Loads = 1000 - hits
+	ns.Present = minute(0, 1000, float32(hits))
+	ns.Causes.Add(cause.Count{Cause: why, N: float64(1000 - hits)})
 	return ns
+}
+
+func minute(ago int, reads, hits float32) fleet.Period {
+	measures := fleet.Measures{fleet.Reads: reads, fleet.Misses: reads - hits, fleet.MemoryHits: hits}
+	return fleet.Period{Measures: measures, Start: time.Now().Add(-time.Duration(ago) * time.Minute)}
 }
 
 func codesOf(findings []Finding) (codes []string) {
@@ -28,140 +42,100 @@ func codesOf(findings []Finding) (codes []string) {
 	return codes
 }
 
-func TestFindingsAndTheirOrder(t *testing.T) {
-	origin := func(name string, median float64) fleet.Origin {
-		return fleet.Origin{Origin: name, Requests: 100, Latency: &fleet.Percentiles{P50: median, P90: median, P99: median}}
-	}
-	suspect := func(name string) func(*Namespace) {
-		return func(ns *Namespace) {
-			ns.KeyStats.Details.Parameters = keystats.List{{Text: name, PerSecond: 1}}
-			ns.KeyStats.Details.WithoutParameters = keystats.Simulation{Requests: 1, Hits: 1, Compared: 1, Differing: 1}
-		}
-	}
+func TestThresholdsOfMisses(t *testing.T) {
 	for name, c := range map[string]struct {
 		hits   uint64
 		misses keystats.Misses
-		change func(*Namespace)
+		past   []fleet.Period
 		want   []string
 	}{
 		"a high hit ratio":      {hits: 850, misses: keystats.Misses{Expired: 1}},
 		"a cache that fills":    {hits: 500, misses: keystats.Misses{New: 1}},
 		"only new keys":         {hits: 100, misses: keystats.Misses{New: 1}, want: []string{"new-keys"}},
-		"the larger cause wins": {hits: 200, misses: keystats.Misses{Expired: 3, Evicted: 5}, want: []string{"evictions", "ttl-too-short"}},
-		"stale values at once": {hits: 400, misses: keystats.Misses{Expired: 1},
-			change: func(ns *Namespace) { ns.Traffic.StaleReads = 590 }},
-		"a fall lowers the bar": {hits: 850, misses: keystats.Misses{Invalidated: 1}, want: []string{"invalidations"},
-			change: func(ns *Namespace) { ns.History.Minutes = []fleet.Point{{Reads: 100, Hits: 99}} }},
-		"results that are not stored": {misses: keystats.Misses{New: 1}, want: []string{"not-stored"},
-			change: func(ns *Namespace) { ns.KeyStats.Unstored = 1 }},
-		"a parameter that selects the content": {misses: keystats.Misses{New: 1}, want: []string{"new-keys"}, change: suspect("id")},
-		"a cache buster in pages that differ":  {misses: keystats.Misses{New: 1}, want: []string{"query-parameter"}, change: suspect("_t")},
-		"one origin that is not fast": {hits: 900,
-			change: func(ns *Namespace) { ns.Origins = []fleet.Origin{origin("a", 0.4)} }},
-		"one slow origin of two": {hits: 900, want: []string{"origin-slow"},
-			change: func(ns *Namespace) { ns.Origins = []fleet.Origin{origin("a", 0.4), origin("b", 0.01)} }},
-		"a failing origin precedes the failed reads": {hits: 900, want: []string{"origin-fails", "reads-fail"},
-			change: func(ns *Namespace) {
-				ns.Origins = []fleet.Origin{origin("a", 0.01)}
-				ns.Origins[0].Statuses.ServerErrors = 50
-				ns.Traffic.FailedReads, ns.Traffic.FailedLoads = 50, 50
-				ns.LastError = &figures.Failure{Message: "status 500"}
-			}},
-		"two reasons for not caching": {want: []string{"not-cached", "not-cached"},
-			change: func(ns *Namespace) {
-				ns.Traffic.Passes = 1000
-				ns.KeyStats.Details.Passes = keystats.List{{Text: "set-cookie", PerSecond: 9}, {Text: "private", PerSecond: 6}, {Text: "no-store", PerSecond: 1}}
-			}},
+		"the larger cause wins": {hits: 200, misses: keystats.Misses{Invalidated: 3, Evicted: 5}, want: []string{"evictions", "invalidations"}},
+		"a fall lowers the bar": {hits: 850, misses: keystats.Misses{Invalidated: 1}, past: []fleet.Period{minute(2, 100, 99)}, want: []string{"invalidations"}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			ns := cacheWith(c.hits, c.misses)
-			if c.change != nil {
-				c.change(ns)
-			}
-			if got := new(Service).Of(ns).Findings; !slices.Equal(codesOf(got), c.want) {
-				t.Errorf("got %+v, want %v", got, c.want)
-			}
-		})
-	}
-}
-
-func TestRedisOutageComesFirst(t *testing.T) {
-	s := &Service{View: fleet.View{LocalOnly: true}}
-	ns := cacheWith(100, keystats.Misses{New: 1})
-	if got := codesOf(s.Of(ns).Findings); !slices.Equal(got, []string{"redis-unreachable", "new-keys"}) {
-		t.Errorf("the namespace has %v", got)
-	}
-	if got := codesOf(s.Rank(nil).Findings); !slices.Equal(got, []string{"redis-unreachable"}) {
-		t.Errorf("the service has %v", got)
-	}
-}
-
-func TestPendingInvalidationsMentionOnlyReadsThatBypassRedis(t *testing.T) {
-	const retries = "The instances that received them keep retrying."
-	for degraded, want := range map[uint64][]string{0: {retries}, 100: {retries, "10% of reads bypass Redis."}} {
-		ns := cacheWith(900, keystats.Misses{})
-		ns.Traffic.PendingInvalidations = 2
-		ns.Traffic.DegradedReads = degraded
-		if f := new(Service).Of(ns).Findings[0]; f.Code != "invalidations-pending" || !slices.Equal(f.Evidence, want) {
-			t.Errorf("with %d degraded reads: %+v", degraded, f)
+		ns := cacheWith(c.hits, cause.Missing)
+		ns.KeyStats.Misses, ns.Past = c.misses, c.past
+		if got := serviceWith(fleet.View{}).Of(ns); !slices.Equal(codesOf(got.Findings), c.want) || got.Misses == nil {
+			t.Errorf("%s: got %+v, want %v", name, got, c.want)
 		}
 	}
 }
 
-func TestMissesOfRemoteLeasesAreShown(t *testing.T) {
-	ns := cacheWith(900, keystats.Misses{Expired: 1})
-	ns.Traffic.Loads = 0
-	if r := new(Service).Of(ns); r.Misses == nil || r.Misses.Expired != 1 || r.Notes != nil {
-		t.Errorf("%+v", r)
+func TestOriginIsComparedWithItsOwnPast(t *testing.T) {
+	taking := func(seconds float32) fleet.Measures {
+		return fleet.Measures{fleet.Loads: 10, fleet.LoadSeconds: 10 * seconds}
+	}
+	ns := cacheWith(900, cause.Missing)
+	ns.Origins = []fleet.Origin{{Origin: "steady", Latency: new(fleet.Percentiles)}, {Origin: "slower", Latency: new(fleet.Percentiles)}}
+	ns.Past = []fleet.Period{{Origins: map[string]fleet.Measures{"steady": taking(1.5), "slower": taking(0.01)}}}
+	ns.Present.Origins = map[string]fleet.Measures{"steady": taking(1.5), "slower": taking(0.3)}
+	if got := serviceWith(fleet.View{}).Of(ns).Findings; len(got) != 1 || got[0].Summary != "The origin slower is slow." {
+		t.Errorf("got %+v", got)
 	}
 }
 
-func TestExpiredNegativeEntriesNameTheirOwnSetting(t *testing.T) {
-	for absent, want := range map[float64]string{1: "With ttl: ", 9: "With absent-ttl: "} {
-		ns := cacheWith(0, keystats.Misses{Expired: 10})
-		ns.KeyStats.Details.Expiries = keystats.Expiries{Ages: [22]float64{9: 10}, TTLSeconds: 300, Absent: absent}
-		if advice := new(Service).Of(ns).Findings[0].Advice; !strings.HasPrefix(advice, want) {
-			t.Errorf("with %v absent keys of 10: %s", absent, advice)
+func TestTroubleOfRedisExplainsItsSymptoms(t *testing.T) {
+	for code, view := range map[string]fleet.View{"redis-unreachable": {LocalOnly: true}, "redis-slow": {RedisSeconds: 0.4}} {
+		ns := cacheWith(100, cause.Bypass.With("redis-down"))
+		ns.Traffic.PendingInvalidations = 2
+		got := serviceWith(view).Of(ns).Findings
+		if len(got) != 1 || got[0].Code != code || !strings.Contains(fmt.Sprint(got[0].Evidence), "2 invalidations") {
+			t.Errorf("the namespace has %+v", got)
+		}
+		if r := serviceWith(view).Rank([]*Namespace{ns}); !slices.Equal(codesOf(r.Findings), []string{code}) || len(r.Namespaces) > 0 {
+			t.Errorf("the service has %+v", r)
 		}
 	}
 }
 
 func TestHeadlineNamesTheLatestGoodMinute(t *testing.T) {
-	ns := cacheWith(320, keystats.Misses{New: 1})
-	ns.History.Minutes = []fleet.Point{{Reads: 100, Hits: 91}, {Reads: 2, Hits: 2}, {Reads: 100, Hits: 90}, {Reads: 100, Hits: 60}}
-	if got := new(Service).Of(ns).Headline; got != "Hit ratio 32% (91% 2 minutes ago)" {
+	ns := cacheWith(320, cause.Missing)
+	ns.Past = []fleet.Period{minute(4, 100, 91), minute(3, 2, 2), minute(2, 100, 90), minute(1, 100, 60)}
+	if got := serviceWith(fleet.View{}).Of(ns).Headline; got != "Hit ratio 32% (91% 2 minutes ago)" {
 		t.Error(got)
 	}
 }
 
-func TestSessionCookieIsNeverRecommended(t *testing.T) {
-	ns := cacheWith(0, keystats.Misses{})
-	ns.Traffic.Passes = 1000
-	*ns.KeyStats.Details = keystats.Details{
-		Passes:           keystats.List{{Text: "credentials", PerSecond: 10}},
-		Cookies:          keystats.List{{Text: "_ga_X1", PerSecond: 10}, {Text: "session", PerSecond: 5}},
-		WithoutAnalytics: keystats.Simulation{Requests: 5, Hits: 4},
+func TestOnlyAChangeAtTheOnsetIsBlamed(t *testing.T) {
+	onset := time.Now().Add(-2 * time.Minute)
+	for before, want := range map[time.Duration]bool{time.Minute: false, 5 * time.Second: true, -time.Minute: false} {
+		ns := cacheWith(0, cause.LoaderError)
+		ns.Causes[0].Healthy, ns.Causes[0].First = onset.Unix()-1, onset.Unix()
+		ns.Deployment = &fleet.Deployment{Version: 2, Time: onset.Add(-before)}
+		if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; strings.Contains(f.Advice, "rollback users 1") != want {
+			t.Errorf("deployed %v before the first error: %+v", before, f)
+		}
 	}
-	f := new(Service).Of(ns).Findings[0]
-	if f.Advice != `With cookies.ignore: ["_ga_*"], the hit ratio would be about 40%.` || !strings.Contains(f.Evidence[0], `"session"`) {
+}
+
+func TestSessionCookieIsNeverRecommended(t *testing.T) {
+	ns := cacheWith(0, cause.Credentials)
+	ns.KeyStats.Details.Cookies = keystats.List{{Text: "_ga_X1", PerSecond: 10}, {Text: "session", PerSecond: 5}}
+	ns.KeyStats.Details.Analytics.Equal = 100
+	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !strings.HasPrefix(f.Advice, `Add ["_ga_*"] to`) || !strings.Contains(f.Evidence[0], `"session"`) {
 		t.Errorf("%+v", f)
 	}
 }
 
-func TestRankingIsBoundedAndPutsFailuresFirst(t *testing.T) {
+func TestRankingIsBoundedAndOrderedByHarm(t *testing.T) {
 	var namespaces []*Namespace
-	for i := range 30 {
-		ns := cacheWith(0, keystats.Misses{Expired: 1})
-		ns.Name = fmt.Sprintf("team-%d/users", i)
-		ns.Traffic.ReadsPerSecond = float64(i)
-		namespaces = append(namespaces, ns)
+	for range 30 {
+		namespaces = append(namespaces, cacheWith(0, cause.NoStore))
 	}
-	namespaces[3].StartError = "out of memory"
-	r := new(Service).Rank(namespaces)
+	namespaces[3], namespaces[9] = cacheWith(0, cause.LoaderError), cacheWith(700, cause.LoaderError)
+	for i, ns := range namespaces {
+		ns.Name = fmt.Sprintf("team-%d/users", i)
+		ns.Traffic.ReadsPerSecond = float64(i * i)
+	}
+	r := serviceWith(fleet.View{}).Rank(namespaces)
 	if len(r.Namespaces) != maxRanked || len(r.Tenants) != maxRanked || len(r.Notes) != 1 {
 		t.Fatalf("%+v", r)
 	}
-	if r.Namespaces[0].Namespace != "team-3/users" || r.Namespaces[1].Namespace != "team-29/users" || r.Tenants[0].Tenant != "team-3" {
-		t.Errorf("%+v", r)
+	for i, tenant := range []string{"team-3", "team-9", "team-29"} {
+		if r.Namespaces[i].Namespace != tenant+"/users" || r.Tenants[i].Tenant != tenant {
+			t.Errorf("place %d has %+v and %+v", i, r.Namespaces[i], r.Tenants[i])
+		}
 	}
 }

@@ -1,0 +1,198 @@
+package host
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	allowOrigin = `allow: { http: "{origin}", networks: 127.0.0.0/8 }`
+	proxyLoader = `http: { origin: "{origin}" }, allow: { networks: 127.0.0.0/8 }`
+	wasmLoader  = `wasm: { file: ../loaders/wasm/testdata/guest-c/guest.wasm }, ` + allowOrigin
+	keysPath    = "/v1/namespaces/shop/keys/"
+	fetchOrigin = `const r = await fetch("{origin}/" + key), text = await r.text(); `
+	lifetime    = "Cache-Control: max-age=30"
+)
+
+// scriptLoader takes the body of a load function.
+func scriptLoader(body string) string {
+	return fmt.Sprintf("js: { isolation: trusted, state: pooled, inline: %q }, %s", "export async function load(key, ctx) { "+body+" }", allowOrigin)
+}
+
+func answering(status int, body string, headers ...string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		for _, header := range headers {
+			name, value, _ := strings.Cut(header, ": ")
+			w.Header().Set(name, strings.ReplaceAll(value, "{query}", r.URL.RawQuery))
+		}
+		w.WriteHeader(status)
+		_, _ = io.WriteString(w, strings.NewReplacer("{query}", r.URL.RawQuery, "{cookie}", r.Header.Get("Cookie")).Replace(body))
+	}
+}
+
+func sendingAll(request string) func(*stage) {
+	return func(s *stage) {
+		for key := range 10 {
+			s.send(s.Context(), strings.ReplaceAll(request, "{key}", fmt.Sprint(key)))
+		}
+	}
+}
+
+var (
+	usualScene = scene{
+		loader:   scriptLoader(fetchOrigin + `if (!r.ok) throw new Error("no answer"); return text`),
+		settings: "ttl: 30s", route: "namespace: shop", request: "GET " + keysPath + "{key}", origin: answering(200, "1", lifetime),
+	}
+	proxyScene = scene{loader: proxyLoader, settings: "type: cache", request: "GET /item/{key}"}
+	wasmScene  = scene{loader: wasmLoader, settings: "ttl: 30s, codec: raw", request: "GET " + keysPath + "fetch%2F{origin}%2F{key}"}
+	// sleeper takes as many milliseconds as its origin says.
+	sleeper = scene{loader: scriptLoader(fetchOrigin + `await new Promise((done) => setTimeout(done, +text)); return 1`)}
+)
+
+var incidentsOfMisses = map[string]incident{
+	"crawler": {during: scene{request: "GET " + keysPath + "{n}"}, cause: cause.New, code: "new-keys"},
+	"cache buster": {before: proxyScene, during: scene{request: "GET /item/{key}?_t={n}"}, cause: cause.New, code: "query-parameter",
+		says: []string{"[_t] in the route's query.ignore"}, advised: &scene{route: "namespace: shop, query: { ignore: [_t] }"}},
+	"parameter that selects the end of a page": {before: proxyScene, code: "new-keys", says: []string{"must stay"}, never: "ignore",
+		during: scene{request: "GET /product?t={n}", origin: answering(200, strings.Repeat("x", 17<<10)+"{query}", "Cache-Control: max-age=5")}},
+	"parameter that selects a header": {before: proxyScene, code: "new-keys", never: "ignore",
+		during: scene{request: "GET /product?t={n}", origin: answering(200, "1", lifetime, "Link: <?{query}>")}},
+	"search without results": {before: proxyScene, during: scene{request: "GET /search?q={n}"}, code: "query-parameter", never: "ignore"},
+	"shorter ttl": {during: scene{settings: "ttl: 1s"}, cause: cause.Expired, code: "ttl-too-short",
+		says: []string{"This began right after a reload", "ttl = 1s", "cocache-run reload"}},
+	"TTL of the code": {
+		before: scene{loader: scriptLoader(fetchOrigin + `return ctx.value(1, { ttl: text })`), origin: answering(200, "30s")},
+		during: scene{origin: answering(200, "1s")}, code: "ttl-too-short", says: []string{"The loader's code sets their TTL"}, never: "raise ttl"},
+	"shorter max-age": {before: proxyScene, during: scene{origin: answering(200, "1", "Cache-Control: max-age=2")},
+		code: "ttl-too-short", says: []string{"longer max-age"}},
+	"invalidated keys": {during: scene{everySecond: sendingAll("DELETE " + keysPath + "{key}")}, cause: cause.Invalidated, code: "invalidations"},
+	"invalidated tag": {before: scene{loader: scriptLoader(`return ctx.value(1, { tags: ["all"] })`), settings: "ttl: 30s, tags: true"},
+		during: scene{everySecond: sendingAll("DELETE /v1/namespaces/shop/tags/all")}, code: "tag-invalidations", says: []string{`"all"`}},
+	"evictions": {before: scene{settings: "ttl: 30s, local: off"}, during: scene{origin: answering(200, strings.Repeat("x", 200<<10))},
+		cause: cause.Evicted, code: "evictions"},
+	"Vary": {before: proxyScene.with(scene{request: "GET /item/{key}\nUser-Agent: browser {n}"}), cause: cause.Variant, code: "variants",
+		during: scene{origin: answering(200, "1", lifetime, "Vary: Accept, User-Agent")}, says: []string{"header User-Agent"}},
+	"writer has stopped": {cause: cause.Unfilled, code: "unfilled",
+		before: scene{loader: "none", settings: "ttl: 30s, local: off", everySecond: sendingAll("PUT " + keysPath + "{key}")}},
+	"clients force reloads": {before: proxyScene.with(scene{route: "namespace: shop, client-reload: true"}),
+		during: scene{request: "GET /item/{key}\nCache-Control: no-cache"}, cause: cause.Reloaded, code: "reloads"},
+	"small memory":         {during: scene{settings: "ttl: 30s, local: { max-entries: 1 }"}, code: "memory-misses", says: []string{"evicts"}},
+	"stale values at once": {during: scene{settings: "ttl: 1s, stale-while-revalidate: 1m"}, cause: cause.Stale},
+	"harmless deployment":  {during: scene{once: deploying(`export const load = () => 2`)}},
+}
+
+var incidentsOfStoring = map[string]incident{
+	"deployment of no-store": {during: scene{once: deploying(`export const load = (key, ctx) => ctx.value(1, { noStore: true })`)},
+		cause: cause.NoStore, code: "not-stored", advised: &scene{once: rollBack},
+		says: []string{"This began right after deployment 1 by token ci", "no-store", "cocache-run rollback shop 0"}},
+	"no-store in Wasm": {before: wasmScene, during: scene{request: "GET " + keysPath + "no-store"}, cause: cause.NoStore, code: "not-stored"},
+	"quota": {before: scene{settings: "ttl: 30s, storage: { max-bytes: 64KiB }"}, during: scene{origin: answering(200, strings.Repeat("x", 30<<10))},
+		cause: cause.Setting, code: "not-stored", says: []string{"storage.max-bytes = 64KiB"},
+		advised: &scene{settings: "ttl: 30s, storage: { max-bytes: 900KiB }"}},
+	"tag that is too long": {cause: cause.Unstorable, code: "not-stored", during: scene{origin: answering(200, strings.Repeat("x", 300))},
+		before: scene{loader: scriptLoader(fetchOrigin + `return ctx.value(1, { tags: [text] })`), settings: "ttl: 30s, tags: true"}},
+	"no room in Redis": {before: wasmScene, during: scene{request: "GET " + keysPath + "size%2F110000{key}"}, cause: cause.FillFailed, code: "redis-bypassed"},
+	"abandoned leases": {before: scene{settings: "ttl: 30s, lease-wait: 100ms, local: off"}, cause: cause.Bypass, code: "redis-bypassed",
+		during: scene{request: "GET " + keysPath + "leased", everySecond: leaseAKey, once: leaseAKey}, says: []string{"lease-wait = 100ms"}},
+	"large responses": {before: proxyScene.with(scene{settings: "limits: { max-value-bytes: 8KiB }"}), cause: cause.NotCached, code: "not-cached",
+		during: scene{origin: answering(200, strings.Repeat("x", 9<<10), lifetime)}, says: []string{"limits.max-value-bytes = 8KiB"},
+		advised: &scene{settings: "limits: { max-value-bytes: 16KiB }"}},
+	"handler without a lifetime": {during: scene{origin: answering(200, "1", "Cache-Control: no-store")}, code: "not-cached", says: []string{"no-store"},
+		before: proxyScene.with(scene{loader: `js: { isolation: trusted, inline: "export default { fetch: () => fetch('{origin}') }" }, ` + allowOrigin})},
+	"analytics cookie": {before: proxyScene, during: scene{request: "GET /item/{key}\nCookie: _ga={n}"}, cause: cause.Credentials, code: "cookies",
+		says: []string{"Add [_ga] to the route's cookies.ignore"}, advised: &scene{route: "namespace: shop, cookies: { ignore: [_ga] }"}},
+	"analytics cookie that selects the page": {before: proxyScene, code: "cookies", never: "ignore",
+		during: scene{request: "GET /item/{key}\nCookie: _ga={n}", origin: answering(200, "{cookie}", lifetime)}},
+	"members and their scripts": {before: proxyScene, code: "cookies", says: []string{"credentials: strip for /static/ "}, never: "/files",
+		during:  scene{request: strings.Repeat("GET /static/{key}\nCookie: session=1|", 29) + "GET /files/1\nCookie: session=1", origin: membersSite},
+		advised: &scene{route: "namespace: shop }, { path: /static/, namespace: shop, credentials: strip"}},
+	"private pages": {before: proxyScene, cause: cause.Personal,
+		during: scene{request: "GET /me\nCookie: session={key}", origin: answering(200, "{cookie}", "Cache-Control: private")}},
+}
+
+func leaseAKey(s *stage) {
+	s.send(s.Context(), "DELETE "+keysPath+"leased")
+	s.send(s.Context(), "POST "+keysPath+"leased/lease")
+}
+
+func membersSite(w http.ResponseWriter, r *http.Request) {
+	mediaType := "application/pdf"
+	if strings.HasPrefix(r.URL.Path, "/static/") {
+		mediaType = "text/javascript"
+	}
+	answering(200, "1", "Cache-Control: public, max-age=600", "Content-Type: "+mediaType)(w, r)
+}
+
+var incidentsOfFailures = map[string]incident{
+	"failing origin": {during: scene{origin: answering(503, "")}, cause: cause.OriginError, code: "origin-fails", says: []string{"status 503"}},
+	"failing origin after a harmless reload": {during: scene{origin: answering(503, ""), settings: "ttl: 30s, stale-if-error: 1h"},
+		code: "origin-fails", says: []string{"protects only the values that were stored while it was set"}, never: "reload"},
+	"hidden failures": {before: scene{settings: "ttl: 30s, stale-if-error: 1h"}, during: scene{origin: answering(500, "")},
+		cause: cause.Stale, code: "origin-fails", says: []string{"get an expired value"}},
+	"expired API key": {before: proxyScene, during: scene{origin: answering(401, "")}, cause: cause.ErrorResponse, code: "origin-refuses",
+		says: []string{"status 401"}, never: "max-age"},
+	"cached refusals": {before: proxyScene, during: scene{origin: answering(401, "", "Cache-Control: max-age=20")}, code: "origin-refuses"},
+	"wrong secret": {code: "origin-refuses", says: []string{"This began right after a reload that changed the secret key"},
+		before: scene{loader: usualScene.loader + ", secrets: { key: { value: the-first } }"},
+		during: scene{loader: usualScene.loader + ", secrets: { key: { value: the-second } }", origin: answering(403, "")}},
+	"rate limit behind a retry": {before: scene{loader: scriptLoader(fetchOrigin + `return r.ok ? text : ctx.retry("unavailable")`)},
+		during: scene{origin: answering(429, "")}, cause: cause.OriginError, code: "origin-refuses", says: []string{"status 429"}},
+	"refusal that becomes not found": {before: scene{loader: scriptLoader(fetchOrigin + `return r.ok ? text : null`)},
+		during: scene{origin: answering(403, "")}, code: "origin-refuses", says: []string{"Not found: 100%"}},
+	"refusal in Wasm": {before: wasmScene, during: scene{origin: answering(401, "")}, code: "origin-refuses"},
+	"moved API": {before: scene{loader: scriptLoader(fetchOrigin + `return r.ok ? text : null`)},
+		during: scene{origin: answering(404, "")}, code: "not-found", never: "absent-ttl"},
+	"deployment that throws": {during: scene{once: deploying(`export const load = (key) => key.a.b`)}, cause: cause.LoaderError, code: "reads-fail",
+		says: []string{"deployment 1", "TypeError", "rollback"}, never: "stale-if-error", advised: &scene{once: rollBack}},
+	"trap in Wasm": {before: wasmScene, during: scene{request: "GET " + keysPath + "crash"}, cause: cause.LoaderError, code: "reads-fail"},
+	"slow loader":  {before: sleeper, during: scene{origin: answering(200, "800")}, code: "loads-slow", never: "is slow"},
+	"timeouts": {before: sleeper, during: scene{origin: answering(200, "60000")}, cause: cause.Timeout, code: "reads-fail",
+		says: []string{"loader.limits.timeout = "}},
+	"circuit breaker": {before: scene{settings: "ttl: 30s, loads: { circuit-breaker: { failures: 3 } }"}, during: scene{origin: answering(500, "")},
+		cause: cause.CircuitOpen, code: "origin-fails", says: []string{"circuit breaker"}},
+	"corrupt values": {before: scene{loader: "none", settings: "type: store, local: off", once: sendingAll("PUT " + keysPath + "{key}")},
+		during: scene{once: corruptValues}, cause: cause.RedisError, code: "reads-fail"},
+	"large values": {before: scene{settings: "ttl: 30s, limits: { max-value-bytes: 1KiB }"}, during: scene{origin: answering(200, strings.Repeat("x", 2000))},
+		cause: cause.Limit, code: "limited", says: []string{"Raise limits.max-value-bytes"}, advised: &scene{settings: "ttl: 30s"}},
+	"rate limit": {during: scene{settings: "ttl: 30s, rate-limit: { per-second: 1, burst: 1 }"}, cause: cause.Refused, code: "limited",
+		says: []string{"a reload", "rate-limit.per-second = 1"}},
+	"invalid keys": {during: scene{request: "GET " + keysPath + "%FF{key}"}, cause: cause.Invalid, code: "reads-fail"},
+	"impatient clients": {before: sleeper.with(scene{origin: answering(200, "50")}), cause: cause.Canceled, code: "reads-canceled",
+		during: scene{request: "GET " + keysPath + "{n}", patience: 10 * time.Millisecond}},
+}
+
+var overwrite = l1.NewRecordScript("test", `redis.call('SET', ARGV[1], 'damaged') return {}`)
+
+func corruptValues(s *stage) {
+	for key := range 10 {
+		name := fmt.Sprint(s.host.registry.View().Config.Redis.KeyPrefix, "{}shop:", key)
+		if _, err := s.host.backend.Redis.Eval(s.Context(), overwrite, "unused", name); err != nil {
+			s.Fatal(err)
+		}
+	}
+}
+
+func TestEveryCauseHasAnIncident(t *testing.T) {
+	t.Setenv("CACHE_DIRECTORY", t.TempDir())
+	staged := map[cause.Cause]bool{}
+	for _, group := range []map[string]incident{incidentsOfMisses, incidentsOfStoring, incidentsOfFailures} {
+		for name, in := range group {
+			staged[in.cause] = true
+			if !testing.Short() || name == "Vary" || name == "analytics cookie" || name == "failing origin" {
+				t.Run(name, in.run)
+			}
+		}
+	}
+	for _, c := range cause.Codes {
+		if !staged[c] {
+			t.Errorf("no incident has the cause %s", c)
+		}
+	}
+}
