@@ -146,6 +146,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers, TokenOrigins: s.TokenOrigins, GuestLog: guestLog,
+		Source: s.Source,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
@@ -248,11 +249,8 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 
 // withoutSecrets returns what a reader may get of a call's outcome.
 func (g guarded) withoutSecrets(r loader.Result, err error) (loader.Result, error) {
-	output := r.Value
-	if err = g.secrets.Error(err); err != nil {
-		output = []byte(err.Error())
-	}
-	if refused := g.fetch.CheckOutput(output); refused != nil {
+	err = g.secrets.Error(err)
+	if refused := g.fetch.CheckOutcome(r, err); refused != nil {
 		return loader.Result{}, refused
 	}
 	return r, err

@@ -115,7 +115,7 @@ func isAbsolutePath(ref string) bool {
 // TimeoutError returns the error of a request that has exceeded Config.Timeout.
 func TimeoutError(l *Loader) error {
 	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.config.Timeout),
-		Message: "the origin did not respond; this limit follows loads.timeout, which the proxy command sets with --timeout"}
+		Message: "the origin did not respond; by default, this limit follows loads.timeout, which the proxy command sets with --timeout"}
 }
 
 // failure classifies the error of a request that was made under ctx.

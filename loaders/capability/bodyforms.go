@@ -34,6 +34,7 @@ var htmlEscapers = []*strings.Replacer{
 	htmlEscaper(`"`, "&quot;", "'", "&apos;"),                                             // XML
 	htmlEscaper(`"`, "&quot;", "'", "&#x27;", "`", "&#x60;", "=", "&#x3D;"),               // Handlebars
 	htmlEscaper(`"`, "&quot;", "'", "&#39;", "`", "&#x60;", "=", "&#x3D;", "/", "&#x2F;"), // Mustache
+	htmlEscaper(`"`, "&quot;", "'", "&#x27;", "+", "&#x2B;"),                              // .NET
 }
 
 func htmlEscaper(pairs ...string) *strings.Replacer {
@@ -60,7 +61,9 @@ func bodyForms(value string) []bodyForm {
 	texts := []string{value, inQuery, strings.ReplaceAll(inQuery, "+", "%20"), strings.ReplaceAll(inQuery, "%2F", "/"), url.PathEscape(value),
 		inJSON, strings.ReplaceAll(inJSON, "/", `\/`), forScripts.String(),
 		percentEscape.ReplaceAllStringFunc(inQuery, strings.ToLower), strings.ReplaceAll(forScripts.String(), "+", `\u002B`), // .NET
-		uriComponent.Replace(inQuery)}
+		uriComponent.Replace(inQuery), strings.ReplaceAll(forScripts.String(), "+", `\u002b`),
+		strings.ReplaceAll(inJSON, "/", `\u002F`), strings.ReplaceAll(forScripts.String(), "=", `\u003d`), // Nuxt, Gson
+	}
 	for _, escaper := range htmlEscapers {
 		texts = append(texts, escaper.Replace(value))
 	}
@@ -74,7 +77,8 @@ func encodedForms(value string) []bodyForm {
 	if inQuery != value {
 		texts = append(texts, url.QueryEscape(inQuery))
 	}
-	for _, text := range slices.Concat(placeholder.Base64Forms(value), placeholder.Base64Forms(inQuery)) {
+	inPHP := strings.ReplaceAll(value, "/", `\/`)
+	for _, text := range slices.Concat(placeholder.Base64Forms(value), placeholder.Base64Forms(inQuery), placeholder.Base64Forms(inPHP)) {
 		texts = append(texts, text, base64URL.Replace(text), url.QueryEscape(text), strings.ReplaceAll(text, "/", `\/`))
 	}
 	return newForms(texts)

@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/placeholder"
 )
@@ -35,8 +34,8 @@ var (
 	// escapes are those of URLs, JSON and HTML. A loader decodes some of them before it follows a link.
 	escapes  = regexp.MustCompile(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
 	lastWord = regexp.MustCompile(`([\w.-]{1,24})[^\w.-]*$`)
-	// maskInURL matches asterisks or a placeholder, which a URL library may have encoded.
-	maskInURL = regexp.MustCompile(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}`)
+	// maskInURL matches asterisks, or a placeholder or its remains, which a URL library may have encoded.
+	maskInURL = regexp.MustCompile(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
 )
 
 // echoPlace is where an origin has repeated a secret.
@@ -66,8 +65,10 @@ type echoes struct {
 	sent   secretMask                 // guarded by mu; replaced on a change
 	places map[echoPlace][]echoSource // guarded by mu
 
-	uses           []secretUse // guarded by mu; see uses.go
-	gotPlaceholder atomic.Bool
+	// See uses.go.
+	uses           []secretUse // guarded by mu
+	unsearched     [][]byte    // guarded by mu; bodies of responses
+	gotPlaceholder bool        // guarded by mu
 }
 
 // note adds secrets that are about to be sent.
@@ -116,9 +117,6 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 	}
 	disarm(r.Header)
 	disarm(r.Trailer)
-	if placeholder.OccursEscaped(r.Body) {
-		b.echoes.gotPlaceholder.Store(true)
-	}
 	original := r.Body // secrets may overlap, so each is searched in the bytes that arrived
 	for _, sent := range b.echoes.mask() {
 		s := echoSource{sent, from}
@@ -127,7 +125,7 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 			if err := ctx.Err(); err != nil {
 				return fetchError(from, err)
 			}
-			if !s.isHidden() || !bytes.Contains(original, []byte(form.text)) {
+			if !s.isHidden() || !bytes.Contains(original, []byte(form.text)) || s.isOrdinaryIn(original) {
 				continue
 			}
 			if &r.Body[0] == &original[0] {
@@ -137,7 +135,8 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 			b.f.warnings.add(ctx, b.f.echoWarning(sent))
 		}
 	}
-	return b.f.findUnmasked(ctx, r, from)
+	b.echoes.noteBody(r.Body)
+	return nil
 }
 
 func (f *Fetcher) echoWarning(s secret) string {
@@ -188,8 +187,9 @@ func (e *echoes) hideInText(s echoSource, text string) string {
 	parts := strings.Split(masked, mask)
 	for _, before := range parts[:min(len(parts)-1, maxEchoes)] {
 		label := labelOf(before)
-		e.remember(echoPlace{label, mask}, s)
-		e.remember(echoPlace{label, "{{secret}}"}, s) // what is left by clients that read a link as a template, such as Octokit
+		for _, form := range [...]string{mask, "{{secret}}", "{}"} { // clients such as Octokit read a link as a template
+			e.remember(echoPlace{label, form}, s)
+		}
 	}
 	return masked
 }

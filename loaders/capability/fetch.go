@@ -49,6 +49,8 @@ type FetchConfig struct {
 	// Secrets may be named as {{secret:name}} in header values, Basic credentials,
 	// query values and the values of a form body.
 	Secrets map[string]FetchSecret
+	// Source is the loader's code, which shows CheckOutcome the secrets that it uses. It is not kept.
+	Source []byte
 	// TokenOrigins are allowed in addition to Origins, but only for the token URLs of OAuth secrets.
 	TokenOrigins []string
 	// ForwardHeaders replace those of a request to Forward. Their secrets are masked in its response.
@@ -106,7 +108,7 @@ type Fetcher struct {
 	warnings    warnings
 	counts      fetchCounts
 
-	watched, unmasked secretSet // see leaks.go
+	watched secretSet // see leaks.go
 
 	tlsSecrets    []string // which are not among secrets
 	isTokenClient bool
@@ -165,7 +167,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if err := f.openTokenSources(c); err != nil {
 		return nil, err
 	}
-	f.watchCredentials()
+	f.watchOwnSecrets(c.Source)
 	if c.Tenant.OriginConnections > 0 {
 		c.Tenant.updateAccount(func(a *originAccount) { a.pools[f.pool] = true })
 	}

@@ -6,16 +6,19 @@ package capability
 
 import (
 	"bytes"
-	"context"
+	"io"
 	"regexp"
 	"slices"
 	"sync"
 
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/loaders/internal/contentcoding"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// minCredentialLength is the length from which a secret does not occur in a response by coincidence.
-const minCredentialLength = 16
+// minWordLength is the length below which a secret is recognized only after an equals sign.
+const minWordLength = 4
 
 // secretSet has the hidden secrets that were added. Of an OAuth secret, it keeps a token and its predecessor.
 type secretSet struct {
@@ -44,81 +47,97 @@ func (set *secretSet) all() []secret {
 	return set.secrets
 }
 
-// watchCredentials watches the secrets that an origin may have got from another process. Any other one is watched
-// once it has been sent, because each of a tenant's loaders has all its secrets, including those that are plain words.
-func (f *Fetcher) watchCredentials() {
+// watchOwnSecrets watches the secrets that the loader may have sent from another process. Any other one is watched
+// once it has been sent, because each of a tenant's loaders has all its secrets, and some are ordinary data elsewhere.
+func (f *Fetcher) watchOwnSecrets(source []byte) {
 	for _, s := range f.secrets {
-		if s.only != nil || len(s.core()) >= minCredentialLength {
+		if s.only != nil || s.params != nil || bytes.Contains(source, []byte(placeholder.For(s.name))) {
 			f.watched.add(s)
 		}
 	}
 }
 
-// findUnmasked notes the watched secrets that a response still has after masking. It fails only if ctx ends.
-func (f *Fetcher) findUnmasked(ctx context.Context, r *FetchResponse, from origin) error {
+// CheckOutcome returns an error if a loader's result or error has a hidden secret that the loader uses. The caller
+// must then discard both.
+func (f *Fetcher) CheckOutcome(r loader.Result, err error) error {
 	watched := f.watched.all()
 	if len(watched) == 0 {
 		return nil
 	}
-	head := []byte(r.URL + "\n" + r.StatusText)
-	for _, header := range [...]map[string][]string{r.Header, r.Trailer} {
-		for _, values := range header {
-			for _, v := range values {
-				head = append(append(head, '\n'), v...)
-			}
-		}
+	outputs := [][]byte{r.Value, f.decodedBody(r), []byte(r.ContentType)}
+	if err != nil {
+		outputs = append(outputs, []byte(err.Error()))
 	}
 	for _, s := range watched {
-		if err := ctx.Err(); err != nil {
-			return fetchError(from, err)
-		}
-		if (s.only == nil || s.only.match(from)) && (s.occursIn(head) || s.occursIn(r.Body)) {
-			f.unmasked.add(s)
-		}
-	}
-	return nil
-}
-
-// CheckOutput returns an error if a loader's value or message has a hidden secret that an origin has repeated
-// in a form that was not masked. The caller must then discard the output.
-func (f *Fetcher) CheckOutput(output []byte) error {
-	for _, s := range f.unmasked.all() {
-		if !s.occursIn(output) {
+		if !slices.ContainsFunc(outputs, s.occursIn) {
 			continue
 		}
 		remedy := "leave that part out"
 		if s.tokens == nil {
 			remedy += ", or set loader.secrets." + s.name + ".expose if readers may see it"
 		}
-		return loader.Failf("the loader's output contains secret %s, which an origin has repeated, perhaps in Base64; %s",
-			s.name, remedy)
+		return loader.Failf("the loader's output contains secret %s, perhaps in Base64; %s", s.name, remedy)
 	}
 	return nil
 }
 
-// occursIn looks for every form of the secret. A short one counts only as a whole word.
-func (s secret) occursIn(text []byte) bool {
-	if len(s.core()) < minMaskLength {
-		return slices.ContainsFunc(s.forms(), func(f bodyForm) bool { return hasWord(text, []byte(f.text)) })
+// decodedBody returns the body of a response that the loader has compressed, or nil. It decodes at most as many bytes
+// as a call can fetch.
+func (f *Fetcher) decodedBody(r loader.Result) (body []byte) {
+	if r.ContentType != httpvalue.ContentType || !bytes.Contains(r.Value[:min(len(r.Value), 2*httpvalue.MaxFieldBytes)], []byte("Content-Encoding")) {
+		return nil
 	}
-	occurs := func(f bodyForm) bool { return bytes.Contains(text, []byte(f.text)) }
-	return slices.ContainsFunc(s.forms(), occurs) || slices.ContainsFunc(s.encodings(), occurs)
+	response, _ := httpvalue.Parse(string(r.Value))
+	body = []byte(response.Body)
+	for _, coding := range slices.Backward(contentcoding.Of(response.Header())) {
+		decoder, err := contentcoding.Open(coding, body)
+		if err != nil {
+			return nil
+		}
+		body, _ = io.ReadAll(io.LimitReader(decoder, f.maxBytes)) // a client gets no more of a damaged one
+		_ = decoder.Close()
+	}
+	return body
+}
+
+// occursIn looks for every form of the secret. One that can be part of other words counts only as a whole word.
+func (s secret) occursIn(text []byte) bool {
+	length := len(s.core())
+	contains := func(f bodyForm) bool { return bytes.Contains(text, []byte(f.text)) }
+	spelled := contains
+	if length < minWordLength {
+		spelled = func(f bodyForm) bool { return countWords(text, "="+f.text) > 0 }
+	} else if s.isWord() {
+		spelled = func(f bodyForm) bool { return countWords(text, f.text) > 0 }
+	}
+	return slices.ContainsFunc(s.forms(), spelled) || length >= minMaskLength && slices.ContainsFunc(s.encodings(), contains)
+}
+
+var plainWord = regexp.MustCompile(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
+
+func (s secret) isWord() bool {
+	return len(s.core()) < minMaskLength || plainWord.MatchString(s.core())
+}
+
+// isOrdinaryIn reports whether text has the secret within a longer word, as "elasticsearch" has the password "elastic".
+func (s secret) isOrdinaryIn(text []byte) bool {
+	return s.isWord() && bytes.Count(text, []byte(s.core())) > countWords(text, s.core())
 }
 
 var endsWithEscape = regexp.MustCompile(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
 
-func hasWord(text, word []byte) bool {
+func countWords(text []byte, word string) (count int) {
 	isInWord := func(i int) bool {
 		return i >= 0 && i < len(text) && ('0' <= text[i] && text[i] <= '9' || 'a' <= text[i]|0x20 && text[i]|0x20 <= 'z')
 	}
 	for at := 0; ; at++ {
-		skipped := bytes.Index(text[at:], word)
+		skipped := bytes.Index(text[at:], []byte(word))
 		if skipped < 0 {
-			return false
+			return count
 		}
 		at += skipped
-		if !isInWord(at+len(word)) && (!isInWord(at-1) || endsWithEscape.Match(text[max(at-len(`\u003d`), 0):at])) {
-			return true
+		if !isInWord(at+len(word)) && (!isInWord(at) || !isInWord(at-1) || endsWithEscape.Match(text[max(at-len(`\u003d`), 0):at])) {
+			count++
 		}
 	}
 }

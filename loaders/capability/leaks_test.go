@@ -1,6 +1,8 @@
 package capability
 
 import (
+	"bytes"
+	"compress/zlib"
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
@@ -10,6 +12,9 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // encodedEchoes returns texts that have apiKey in a form that a loader may need unchanged.
@@ -28,7 +33,7 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 	type echo struct {
 		secret    FetchSecret
 		body      string
-		sentBy    string // which call: "this", "earlier" or none
+		sentBy    string // which call: "this", "earlier", that of "another instance", or none
 		isRefused bool
 	}
 	tests := []echo{
@@ -38,14 +43,23 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		{FetchSecret{Value: "s3cr", Exposed: true}, "s3cr", "this", false},
 		{FetchSecret{Value: "hunter2"}, "a stored link with hunter2", "earlier", true},
 		{FetchSecret{Value: "products"}, "an unused word: products", "", false},
-		{FetchSecret{Value: apiKey}, "sent by another instance: " + apiKey, "", true},
+		{FetchSecret{Value: apiKey}, "a stored link with " + apiKey, "another instance", true},
+		{FetchSecret{Value: "support@shop.example"}, "by support@shop.example", "", false},
+		{FetchSecret{Value: "42"}, `{"quantity":42}`, "this", false},
+		{FetchSecret{Value: "42"}, "/next?pin=42", "this", true},
+		{FetchSecret{Value: "elastic"}, "elasticsearch", "this", false},
+		{FetchSecret{Value: "elastic"}, "elasticsearch, user elastic", "this", true},
 	}
 	for _, body := range encodedEchoes() {
 		tests = append(tests, echo{FetchSecret{Value: apiKey}, body, "this", true})
 	}
 	for _, tt := range tests {
 		origin, _ := linker(t, func(http.Header, string) string { return tt.body })
-		f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": tt.secret}}, origin)
+		config := FetchConfig{Secrets: map[string]FetchSecret{"k": tt.secret}}
+		if tt.sentBy == "another instance" {
+			config.Source = []byte("fetch(url + '{{secret:k}}')")
+		}
+		f := localFetcher(t, config, origin)
 		request := FetchRequest{URL: origin.URL + "/link"}
 		switch tt.sentBy {
 		case "this":
@@ -53,16 +67,38 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		case "earlier":
 			mustFetch(t, f, keyInHeader(origin.URL))
 		}
-		if err := f.CheckOutput([]byte(tt.body)); err != nil {
-			t.Errorf("%s: refused before an origin has repeated it: %v", tt.body, err)
-		}
 		body := mustFetch(t, f, request).Body
-		if err := f.CheckOutput(body); string(body) != tt.body || (err != nil) != tt.isRefused {
+		if err := f.CheckOutcome(loader.Result{Value: body}, nil); string(body) != tt.body || (err != nil) != tt.isRefused {
 			t.Errorf("%s: the loader got %s, and returning it gives %v", tt.body, body, err)
 		}
-		if err := f.CheckOutput([]byte("the rest of the response")); err != nil {
-			t.Errorf("%s: %v", tt.body, err)
+		if err := f.CheckOutcome(loader.Result{}, errors.New(tt.body)); (err != nil) != tt.isRefused {
+			t.Errorf("throwing %s gives %v", tt.body, err)
 		}
+	}
+}
+
+func TestSecretIsFoundInACompressedResponse(t *testing.T) {
+	var body bytes.Buffer
+	w := zlib.NewWriter(&body)
+	_, _ = io.WriteString(w, strings.Repeat("text ", 100)+apiKey)
+	_ = w.Close()
+	value, err := httpvalue.Encode(httpvalue.Meta{Status: http.StatusOK}, http.Header{"Content-Encoding": {"deflate"}}, body.Bytes(), 1<<20)
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey, Params: []string{"key"}}}})
+	if err != nil || f.CheckOutcome(loader.Result{Value: value, ContentType: httpvalue.ContentType}, nil) == nil {
+		t.Errorf("the response was accepted: %v", err)
+	}
+}
+
+func TestLinkThatWasReadAsATemplateCanBeFollowed(t *testing.T) {
+	origin, got := linker(t, func(h http.Header, _ string) string { h.Set("Link", "</?key="+url.QueryEscape(apiKey)+">"); return "" })
+	load := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey}}}, origin).Begin()
+	mustDo(t, load, keyInHeader(origin.URL+"/link"))
+	next := FetchRequest{URL: origin.URL + "/?filter={}&key={}"}
+	if mustDo(t, load, next); *got != "/?filter={}&key="+apiKey {
+		t.Errorf("the origin got %s", *got)
+	}
+	if _, err := load.Do(WithKey(t.Context(), "key={}"), next); !errors.Is(err, ErrDenied) {
+		t.Errorf("with a reader's braces: %v", err)
 	}
 }
 

@@ -18,8 +18,8 @@ var formStart = regexp.MustCompile(`^[\w.%\[\]-]+=`)
 // placeholderStart matches the start of a placeholder in any percent-encoding.
 var placeholderStart = sync.OnceValue(func() *regexp.Regexp { return echoPattern("{{secret") })
 
-// asterisks matches the mask of a secret in any percent-encoding.
-var asterisks = regexp.MustCompile(`(?i)(\*|%(25)*2A){6}`)
+// asterisks matches the mask of a secret, or the empty braces that stand for one, in any percent-encoding.
+var asterisks = regexp.MustCompile(`(?i)(\*|%(25)*2A){6}|(\{|%(25)*7B)(\}|%(25)*7D)`)
 
 type (
 	untrustedKey struct{}
@@ -30,13 +30,13 @@ type (
 // keys and loaders copy them into parameters, so a key that contains a secret
 // placeholder could make an origin echo the secret. Such a load may use a secret
 // only in parameters that FetchSecret.Params names, and in headers other than Basic credentials.
-// A key with asterisks restricts only the links in which they would become a secret.
+// A key with a mask restricts only the links in which that would become a secret.
 func WithKey(ctx context.Context, key string) context.Context {
 	isWritten := strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), ""))
 	if isWritten || placeholder.OccursEscaped([]byte(key)) {
 		return context.WithValue(ctx, untrustedKey{}, true)
 	}
-	if strings.ContainsAny(key, "*%") && asterisks.MatchString(key) {
+	if strings.ContainsAny(key, "*{%") && asterisks.MatchString(key) {
 		return context.WithValue(ctx, maskedKey{}, true)
 	}
 	return ctx

@@ -7,6 +7,8 @@ package capability
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cocache/cocache/internal/placeholder"
 )
 
 // secretUse is a place in which a request has a secret.
@@ -24,6 +26,19 @@ func (f *Fetcher) use(h *hop, s secret, header, param string) {
 	}
 }
 
+// noteBody leaves the search to a later request that needs it, which most calls never make.
+func (e *echoes) noteBody(body []byte) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.unsearched = append(e.unsearched, body)
+}
+
+func (e *echoes) hasPlaceholderLocked() bool {
+	e.gotPlaceholder = e.gotPlaceholder || slices.ContainsFunc(e.unsearched, placeholder.OccursEscaped)
+	e.unsearched = nil
+	return e.gotPlaceholder
+}
+
 // admit refuses the uses that may have come from a response.
 func (e *echoes) admit(uses []secretUse) error {
 	if e == nil {
@@ -34,7 +49,7 @@ func (e *echoes) admit(uses []secretUse) error {
 	for _, use := range uses {
 		switch {
 		case slices.Contains(e.uses, use):
-		case e.gotPlaceholder.Load():
+		case e.hasPlaceholderLocked():
 			return use.refusal()
 		case len(e.uses) < maxEchoes:
 			e.uses = append(e.uses, use)
@@ -49,7 +64,7 @@ func (u secretUse) refusal() error {
 		place, setting = "parameter", "params"
 	}
 	return &deniedError{
-		what:    fmt.Sprintf("secret %s in %s %.64q after a response that contains a secret placeholder", u.secret, place, u.header+u.param),
-		setting: "loader.secrets." + u.secret + "." + setting,
+		what:   fmt.Sprintf("secret %s in %s %.64q after a response that contains a secret placeholder", u.secret, place, u.header+u.param),
+		remedy: "the origin may have chosen that place; if the loader's own code has, set loader.secrets." + u.secret + "." + setting,
 	}
 }

@@ -83,7 +83,7 @@ type Manager struct {
 	copyNotice notice.Notice
 
 	awaitCopies atomic.Pointer[func(context.Context, string, Deployment)] // see BeforeAcknowledging
-	sweep       atomic.Pointer[func(context.Context, string)]             // see SweepWith
+	sweep       atomic.Pointer[Sweeper]                                   // see SweepWith
 
 	held      sync.Map // the reason by namespace; see Hold
 	maxSeries atomic.Int64

@@ -5,13 +5,17 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func TestSweepFollowsTheLastFillOfTheOldCode(t *testing.T) {
 	f := newFleet(t)
 	a, b := f.start(), f.prepare()
 	var knewOfIt []bool
-	a.SweepWith(func(ctx context.Context, _ string) { knewOfIt = append(knewOfIt, b.own.Confirm(ctx) && b.own.Behind()) })
+	a.SweepWith(func(ctx context.Context, _ string, delay time.Duration) {
+		time.Sleep(delay)
+		knewOfIt = append(knewOfIt, b.own.Confirm(ctx) && b.own.Behind())
+	})
 	a.deploy("first", false)
 	b.release = b.own.Resolve(t.Context()) // and it never polls
 	b.own.Confirm(t.Context())
@@ -24,7 +28,7 @@ func TestSweepFollowsTheLastFillOfTheOldCode(t *testing.T) {
 func TestCopyWithAHigherGenerationSweeps(t *testing.T) {
 	follower := newFleet(t).start()
 	var sweeps atomic.Int32
-	follower.SweepWith(func(context.Context, string) { sweeps.Add(1) })
+	follower.SweepWith(func(context.Context, string, time.Duration) { sweeps.Add(1) })
 	var history []Deployment
 	for i, generation := range []uint64{0, 7, 7} {
 		version := uint64(i + 1)

@@ -3,6 +3,8 @@ package registry
 import (
 	"context"
 	"errors"
+	"net/http"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
@@ -118,13 +120,17 @@ func (e *entry) storedGeneration() func(context.Context) (uint64, error) {
 	}
 }
 
-// sweep is the function for deploy.Manager.SweepWith. It opens the namespace if necessary.
-func (r *Registry) sweep(ctx context.Context, name string) {
+// sweep implements deploy.Sweeper. It opens the namespace first, so that a shutdown during the delay waits for it.
+func (r *Registry) sweep(ctx context.Context, name string, delay time.Duration) {
 	v, refused := r.View().AcquireVersion(ctx, nsname.Parse(name))
 	if refused != nil {
-		return // the check of its generation remains
+		if refused.Status != http.StatusNotFound {
+			r.opts.Log.Warn("the entries of an earlier deployment are hidden, but were not removed", "namespace", name, "error", refused.Detail)
+		}
+		return
 	}
 	defer v.Release()
+	time.Sleep(delay)
 	if v.Space != nil {
 		cache.SweepRegion(context.WithoutCancel(ctx), v.Space)
 	}
