@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -31,6 +32,7 @@ import (
 // replaces the fields that it sets. {key} stands for one of ten keys, {n} for a new number, and {origin} for the origin.
 type scene struct {
 	loader, settings, route string
+	maxValue                string
 	origin                  http.HandlerFunc
 	request                 string        // the method, the target, and a line for each header
 	patience                time.Duration // of a client
@@ -40,6 +42,7 @@ type scene struct {
 func (s scene) with(next scene) scene {
 	next.loader = cmp.Or(next.loader, s.loader)
 	next.settings = cmp.Or(next.settings, s.settings)
+	next.maxValue = cmp.Or(next.maxValue, s.maxValue)
 	next.route = cmp.Or(next.route, s.route)
 	next.request = cmp.Or(next.request, s.request)
 	if next.origin == nil {
@@ -73,7 +76,8 @@ func (s *stage) config() (*config.Config, error) {
 		fields += ", loader: { " + sc.loader + " }"
 	}
 	text := fmt.Sprintf(`{ version: 1, listen: { proxy: { address: "127.0.0.1:0" } }, redis: { mode: embedded, embedded-max-bytes: 1MiB },
-deploy: { key: 0123456789abcdef, dir: %q }, namespaces: { shop: { %s } }, routes: [{ path: /, %s }] }`, s.dir, fields, sc.route)
+deploy: { key: 0123456789abcdef, dir: %q }, limits: { max-value-bytes: %s },
+namespaces: { shop: { %s } }, routes: [{ path: /, %s }] }`, s.dir, sc.maxValue, fields, sc.route)
 	cfg, err := config.Load("test.yaml", strings.NewReader(strings.ReplaceAll(text, "{origin}", s.origin)), nil)
 	if err != nil {
 		return nil, err
@@ -194,7 +198,7 @@ func (in *incident) run(t *testing.T) {
 func (s *stage) open() (closeHost func()) {
 	cfg, err := s.config()
 	if err == nil {
-		s.host, err = Open(s.Context(), cfg, Options{Logger: slog.New(slog.DiscardHandler), Read: s.config})
+		s.host, err = Open(s.Context(), cfg, Options{Logger: slog.New(slog.DiscardHandler), Read: s.config, Worker: []string{os.Args[0], "js-worker"}})
 	}
 	if err != nil {
 		s.Fatal(err)

@@ -104,6 +104,9 @@ func (d *diagnosis) text() string {
 		causes = "Reads that were not hits" + word(d.Misses != nil && d.Misses.Estimated, " (partly estimated from a sample)", "") + ":\n"
 	}
 	for _, c := range d.Causes {
+		if c.Share < 0.005 { // which would show as 0%
+			break
+		}
 		causes += fmt.Sprintf("%9.0f%%  %s%s\n", 100*c.Share, c.Cause, word(c.Subject != "", ": "+c.Subject, ""))
 	}
 	var figures string

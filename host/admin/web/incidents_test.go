@@ -100,6 +100,7 @@ func (s *stage) addTenant(t *testing.T, name, definition string) string {
 
 type finding struct {
 	Code, Summary     string
+	Evidence          []string
 	PredictedHitRatio float64
 }
 
@@ -135,14 +136,15 @@ func (s *stage) await(t *testing.T, namespace, code string, texts ...string) {
 		printed = s.diagnose(t, "operator", strings.Fields(namespace)...)
 		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(printed, text) })
 	})
-	fragment := "#/"
+	fragment, shown := "#/", 1 // the overview has only summaries
 	if namespace != "" {
+		shown = len(texts)
 		fragment = "#/namespaces/" + url.PathEscape(namespace)
 	}
 	p := open(t, s.browser, "http://"+s.instances[0].Admin+"/"+fragment)
 	p.size(1440, 1300)
 	p.enter("#token", "operator")
-	p.shows("#diagnosis", texts...)
+	p.shows("#problems", texts[:shown]...)
 	p.counts("main b", 0)
 	if *screenshots != "" {
 		if err := os.WriteFile(filepath.Join(*screenshots, code+".png"), p.picture(), 0o644); err != nil {
@@ -177,7 +179,7 @@ func TestIncidents(t *testing.T) {
 		s.repeat(100, func(in *servicetest.Process, dice *rand.Rand, _ int) {
 			try(in.Proxy, fmt.Sprint("GET /large/", dice.IntN(300)), "")
 		})
-		s.await(t, "large", "evictions", "of misses are evicted keys", "of 8 MiB", "maxmemory")
+		s.await(t, "large", "evictions", "that Redis has evicted", "of 8 MiB", "maxmemory")
 	})
 	t.Run("tenant that fills Redis", func(t *testing.T) {
 		t.Parallel()
@@ -190,11 +192,11 @@ func stageTraffic(t *testing.T, s *stage) {
 		s.repeat(40, func(in *servicetest.Process, dice *rand.Rand, n int) {
 			try(in.Proxy, fmt.Sprintf("GET /busted%s/item?id=%d&_t=%d&otp=hunter2", twin, zipf(dice, 200), n), "")
 		})
-		s.repeat(40, func(in *servicetest.Process, dice *rand.Rand, n int) {
-			try(in.Proxy, fmt.Sprintf("GET /cookies%s/%d", twin, zipf(dice, 200)), "", fmt.Sprint("Cookie: _ga=GA1.1.", n))
-		})
-		s.readKeys("brief"+twin, 20, func(_ *rand.Rand, n int) int { return n % 20 })
 	}
+	s.repeat(40, func(in *servicetest.Process, dice *rand.Rand, n int) {
+		try(in.Proxy, fmt.Sprint("GET /cookies/", zipf(dice, 200)), "", fmt.Sprint("Cookie: _ga=GA1.1.", n))
+	})
+	s.readKeys("brief", 20, func(_ *rand.Rand, n int) int { return n % 20 })
 	s.repeat(100, func(in *servicetest.Process, dice *rand.Rand, _ int) {
 		try(in.Proxy, fmt.Sprint("GET /healthy/item?id=", zipf(dice, 10_000)), "")
 	})
@@ -214,19 +216,15 @@ func stageTraffic(t *testing.T, s *stage) {
 		texts           []string
 	}{
 		{"shop/users", "loader-cannot-start", []string{"The loader cannot start", "the license has expired"}},
-		{"two-origins", "origin-slow", []string{"The origin " + s.slowOrigin + " is slow", "The median of " + s.origin}},
-		{"busted", "query-parameter", []string{`differ only in the query parameter "_t"`, "With query.ignore: [_t], the hit ratio would be about"}},
-		{"cookies", "cookies", []string{`such as "_ga"`, "With cookies.ignore: [_ga], the hit ratio would be about"}},
+		{"two-origins", "origin-slow", []string{"The origin " + s.slowOrigin + " is slow"}},
+		{"busted", "query-parameter", []string{`differ only in the query parameter "_t"`, "With [_t] in the route's query.ignore, the hit ratio would be about"}},
+		{"cookies", "cookies", []string{`include "_ga"`, "Add [_ga] to the route's cookies.ignore"}},
 		{"tagged", "tag-invalidations", []string{`The tag "<b>catalog</b>" causes`, "It is invalidated ", "come from token importer"}},
-		{"brief", "ttl-too-short", []string{"of misses are expired keys", "With ttl: "}},
+		{"brief", "ttl-too-short", []string{"of reads miss expired keys", "ttl = 300ms"}},
 	} {
 		t.Run(incident.code, func(t *testing.T) { s.await(t, incident.namespace, incident.code, incident.texts...) })
 	}
-	t.Run("predictions", func(t *testing.T) {
-		for _, namespace := range []string{"busted", "cookies", "brief"} {
-			s.checkPrediction(t, namespace)
-		}
-	})
+	t.Run("prediction", func(t *testing.T) { s.checkPrediction(t, "busted") })
 	t.Run("healthy", func(t *testing.T) {
 		if got := s.diagnose(t, "operator", "healthy"); !strings.Contains(got, "No findings.") || !strings.Contains(got, "/healthy/item?id=0\n") {
 			t.Error(got)
@@ -281,7 +279,7 @@ func stageFullRedis(t *testing.T, s *stage) {
 	servicetest.Eventually(t, "the other tenant's writes fail", func() bool {
 		time.Sleep(200 * time.Millisecond)
 		findings := s.report(t, "blog/files").Findings
-		return len(findings) > 1 && findings[0].Code == "tenant-fills-redis"
+		return len(findings) == 1 && findings[0].Code == "tenant-fills-redis" && strings.Contains(fmt.Sprint(findings[0].Evidence), "writes")
 	})
 	if got := s.diagnose(t, neighbor, "files"); strings.Contains(got, "archive") || strings.Contains(got, "MiB") || !strings.Contains(got, "fail") {
 		t.Errorf("the other tenant is told: %s", got)

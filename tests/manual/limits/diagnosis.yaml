@@ -17,6 +17,14 @@ limits:
     constant: internal/keystats.MaxDetailed
     scope: instance
     beyond: Only the busiest are counted. A miss weighs as much as ten reads.
+  - name: Different causes of reads, with their subjects
+    constant: internal/cause.MaxSubjects
+    scope: namespace on an instance
+    beyond: Further ones are counted without their subjects.
+  - name: Namespaces whose figures are compared with their past
+    constant: host/internal/service/fleet.maxMeasured
+    scope: minute
+    beyond: The busiest are kept. The others get findings from their causes alone.
   - name: Further namespaces with a sample of keys
     constant: internal/keystats.maxFollowers
     scope: instance

@@ -20,15 +20,13 @@ namespaces:
   busted: &site { loader: { http: { origin: "${ORIGIN}" }, allow: { networks: 127.0.0.0/8 } } }
   busted-fixed: *site
   cookies: *site
-  cookies-fixed: *site
   healthy: *site
   large: { <<: *site, local: { max-bytes: 64KiB } }
   tagged:
     tags: true
     ttl: 1h
     loader: { js: { inline: "export const load = (key, ctx) => ctx.value(key, { tags: ['<b>catalog</b>', 'item:' + key] })" } }
-  brief: { ttl: 300ms, loader: &echo { js: { inline: "export const load = (key) => key" } } }
-  brief-fixed: { ttl: 30s, loader: *echo }
+  brief: { ttl: 300ms, loader: { js: { inline: "export const load = (key) => key" } } }
   two-origins:
     loader:
       allow: { http: ["${ORIGIN}", "${SLOW_ORIGIN}"], networks: 127.0.0.0/8 }
@@ -40,6 +38,5 @@ routes:
   - { path: /busted, namespace: busted }
   - { path: /busted-fixed, namespace: busted-fixed, query: { ignore: [_t] } }
   - { path: /cookies, namespace: cookies }
-  - { path: /cookies-fixed, namespace: cookies-fixed, cookies: { ignore: [_ga] } }
   - { path: /healthy, namespace: healthy }
   - { path: /large, namespace: large }

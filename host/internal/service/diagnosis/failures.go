@@ -161,6 +161,8 @@ func (e *examination) reportFailure(c cause.Count) {
 // mostShare is the share of reads from which something that can be normal is reported, even if it is not new.
 const mostShare = 0.6
 
+const cachedAnswers = "Those answers are cached, and last until they expire or are invalidated."
+
 // findAnswers reports "not found" and responses with a 4xx status, whether they are hits or not. Clients may
 // deserve them, so they must have become more frequent, or be what most readers get.
 func (e *examination) findAnswers() {
@@ -188,7 +190,7 @@ func (e *examination) findAnswers() {
 		if unstored.N > 0 {
 			f.Evidence = append(f.Evidence, "Each of them calls the loader, because absent-ttl is off.")
 		} else if e.hitRatio > 1-t.now/2 && e.Engine != "" {
-			f.Evidence = append(f.Evidence, "Most of them are hits, and last until they expire or are invalidated.")
+			f.Evidence = append(f.Evidence, cachedAnswers)
 		}
 		e.add(f, weightOfAnswers, t.now)
 	}

@@ -89,7 +89,7 @@ func (e *examination) findMemoryMisses() {
 		return
 	}
 	f := Finding{Code: "memory-misses", Evidence: []string{t.evidence()}, suspects: ofSettings, onset: t.onset}
-	f.Summary = "Only " + t.text(t.now) + " of the hits come from memory, and the others from Redis."
+	f.Summary = percent(t.now) + " of the hits come from Redis instead of memory."
 	switch local := e.service.Definition(e.Storage).Policy.Local; { // without the defaults of the library
 	case local.Disabled:
 		f.Evidence = append(f.Evidence, "The namespace's local tier is off.")

@@ -66,6 +66,10 @@ func (e *examination) findOriginFailure(o *fleet.Origin) {
 	for _, answer := range []figure{notFoundShare, refusedShare} { // what the loader has made of it may be cached
 		if t := e.trend(answer); t.isWorse {
 			f.Evidence = append(f.Evidence, t.evidence())
+			if t.now-t.before > affected+minCost {
+				f.isCached = true
+				f.Evidence = append(f.Evidence, cachedAnswers)
+			}
 			affected = max(affected, t.now-t.before)
 		}
 	}
