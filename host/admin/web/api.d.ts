@@ -40,14 +40,16 @@ declare namespace Api {
     incomplete?: boolean, truncated?: boolean
   }
 
-  interface Finding { code: string, summary: string, evidence: string[], advice: string }
+  interface Finding { code: string, severity?: "error" | "warning", summary: string, evidence?: string[], advice?: string }
   interface FrequentKey { text: string, perSecond: number }
   type FrequentKeys = Partial<Record<"read" | "missed" | "invalidated", FrequentKey[]>>
   interface Diagnosis {
     headline: string, findings: Finding[], keys?: FrequentKeys, tags?: FrequentKeys, notes?: string[]
+    causes?: { cause: string, subject?: string, share: number }[]
+    figures?: { name: string, now: string, before?: string }[]
     misses?: Record<"new" | "expired" | "invalidated" | "evicted", number> & { estimated: boolean }
   }
-  interface Ranking { findings: Finding[], namespaces: { namespace: string, finding: Finding }[], tenants: { tenant: string, summary: string }[] }
+  interface Ranking { findings: Finding[], namespaces: { namespace: string, finding: Finding }[], notes?: string[] }
 
   interface Fault { file?: string, line?: number, column?: number, path?: string, message: string }
   interface Follower { state: string, up: boolean, lagSeconds: number, lagUnknown?: boolean, error?: string }
@@ -80,7 +82,7 @@ declare namespace Api {
     limitHits?: Record<string, number>, fetches?: Record<string, number>
   }
   interface Rollout {
-    version: number, deployments: Deployment[], configuredLoader?: boolean
+    version: number, deployments: Deployment[], configuredLoader?: boolean, idle?: number
     instances: { id: string, host: string, version: number, current: boolean, error?: string }[]
   }
   interface LogEntry {

@@ -26,24 +26,29 @@ import (
 type stub struct {
 	*httptest.Server
 
-	mu     sync.Mutex // guards what follows
-	status admin.Status
-	view   fleet.View
-	chart  fleet.Chart
-	loader admin.LoaderState
-	site   admin.NamespaceState
-	memory json.RawMessage
-	away   bool // connections end without a response
+	mu      sync.Mutex // guards what follows
+	status  admin.Status
+	view    fleet.View
+	chart   fleet.Chart
+	loader  admin.LoaderState
+	site    admin.NamespaceState
+	memory  json.RawMessage
+	ranking json.RawMessage
+	report  json.RawMessage // the diagnosis of site
+	away    bool            // connections end without a response
 }
 
 func newStub(t *testing.T) *stub {
 	s := &stub{status: admin.Status{Readiness: admin.Readiness{Status: admin.Ready}}, view: fleet.View{Instance: "host/a", Namespaces: []fleet.Namespace{}}}
 	s.chart = fleet.Chart{Start: time.Now().Add(-time.Hour), Minutes: make([]fleet.Point, 60), Deployments: []fleet.Mark{}}
 	s.memory = json.RawMessage(`{"namespaces": {}}`)
+	s.ranking = ranked()
+	s.report = json.RawMessage(`{"findings": []}`)
 	mux := http.NewServeMux()
 	mux.Handle("/", web.Handler())
 	for path, body := range map[string]any{"status": &s.status, "fleet": &s.view, "fleet/history": &s.chart,
-		"routes":          json.RawMessage(`{"routes": [{"path": "/a", "namespace": "shop/a"}], "omittedTenants": 99500}`),
+		"routes":    json.RawMessage(`{"routes": [{"path": "/a", "namespace": "shop/a"}], "omittedTenants": 99500}`),
+		"diagnosis": &s.ranking, "namespaces/site/diagnosis": &s.report,
 		"namespaces/site": &s.site, "namespaces/site/loader": &s.loader, "memory": &s.memory} {
 		mux.HandleFunc("GET /admin/v1/"+path, func(w http.ResponseWriter, _ *http.Request) {
 			s.change(func() {
@@ -71,6 +76,7 @@ func TestStates(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, context.Context){
 		"figures": showFigures, "charts": showCharts, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
 		"errors that apply": quoteErrors, "omitted routes": omitRoutes,
+		"ranking": followRanking, "service findings": mergeServiceFindings, "report": showReport, "tiles": fillRowsOfTiles,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, browser) })
 	}
@@ -79,7 +85,7 @@ func TestStates(t *testing.T) {
 func showFigures(t *testing.T, browser context.Context) {
 	s := newStub(t)
 	p := open(t, browser, s.URL)
-	p.shows("#problems", "No errors")
+	p.shows("#problems", "No findings")
 	p.counts(".tile, #charts, #deployments, #namespaces, #regions", 0) // nothing empty is shown
 	s.change(func() {
 		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 100_000, MemoryHits: 90_000, RedisHits: 9_999, FailedReads: 1, Loads: 4, FailedLoads: 1},
@@ -95,7 +101,7 @@ func showFigures(t *testing.T, browser context.Context) {
 			Figures: &figures.Figures{Passes: map[string]uint64{"private": 7}, Responses: map[string]uint64{"1xx": 0, "4xx": 2}, LimitedResponses: map[string]uint64{"limits.keys-per-second": 2}}}
 	})
 	p.shows("#traffic", "Hit ratio 0%", "Failed requests 40 of 203", "Failed writes 1 of 9", "Route responses 203 2xx 163 · 5xx 40", "Not cached 203")
-	p.shows("#problems", "40 responses with a 5xx status")
+	p.counts("#problems li", 0) // only the server judges the figures
 	p.visit("#/namespaces/site", "site")
 	p.shows("#not-cached", "7", "private", "It is private.", "Make it public.")
 	p.shows("#responses", "By status 4xx 2", "Over a limit limits.keys-per-second 2")
@@ -148,9 +154,10 @@ func showProblems(t *testing.T, browser context.Context) {
 	}
 	s.view.Namespaces = []fleet.Namespace{{Traffic: fleet.Traffic{OpenCircuits: 2, Counts: totals.Counts{Limited: 3}}, Description: fleet.Description{Name: markup,
 		LastError: &figures.Failure{At: time.Now(), Message: markup}, Deployment: &fleet.Deployment{Version: 4, Time: time.Now(), Token: markup, Error: "host/b: no artifact"}}}}
+	s.ranking = ranked(rank{markup, "error", "The loader cannot start: " + markup})
 	p := open(t, browser, s.URL+"/#/?problems")
 	p.shows("#problems", "config.yaml:12:5: namespaces.users.ttl: "+markup, "2 different configurations", "Degraded <i>why</i>", "table <b>x</b> does not exist",
-		"3 requests over a limit in the last minute; circuit breaker open on 2 instances", "host/b: no artifact",
+		"The loader cannot start: "+markup,
 		"Region asia", "the lag is unknown", "the lag is 1 min", "It is not copying tenants and deployments", "3 differences from the home region")
 	p.shows("#instances", "two differs")
 	p.isReadable()
@@ -169,11 +176,12 @@ func quoteErrors(t *testing.T, browser context.Context) {
 		LastError: &figures.Failure{At: time.Now().Add(-7 * time.Minute), Message: "no route to the origin"}}}}
 	p := open(t, browser, s.URL)
 	p.shows("#problems", "Earlier", "no route to the origin")
-	s.change(func() { s.view.Namespaces[0].Traffic.Counts = totals.Counts{Limited: 3, FailedWrites: 1} })
+	s.change(func() { s.ranking = ranked(rank{"site", "error", "3 requests over a limit"}) })
 	p.shows("#problems", "3 requests over a limit")
 	p.counts("#problems code, #problems time", 0)
 	s.change(func() { s.view.Namespaces[0].Traffic.FailedLoads = 1 })
-	p.shows("#problems", "1 failed load", "no route to the origin")
+	p.shows("#problems", "3 requests over a limit", "no route to the origin")
+	p.counts("#problems li", 1)
 }
 
 func omitRoutes(t *testing.T, browser context.Context) {

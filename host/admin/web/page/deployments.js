@@ -40,11 +40,12 @@ function rollBack(namespace, version) {
  * @param {boolean} mayRollBack
  */
 export const historyCard = (namespace, mayRollBack) => card({ id: "deployments", title: "Deployments" },
-  loaded(get(`${namespacePath(namespace)}/deployments`), (/** @type {Api.Rollout} */ { version, deployments, instances, configuredLoader }) => {
+  loaded(get(`${namespacePath(namespace)}/deployments`), (/** @type {Api.Rollout} */ { version, deployments, instances, idle = 0, configuredLoader }) => {
     const isUpload = deployments[0]?.sha256 !== undefined
     const behind = instances.filter((instance) => !instance.current)
     return [
-      note(version ? `Version ${version} runs on ${instances.length - behind.length} of ${plural(instances.length, "instance")}.` : "Nothing has been deployed yet.",
+      note(version ? `Version ${version} runs on ${instances.length - behind.length} of ${plural(instances.length + idle, "instance")}.` : "Nothing has been deployed yet.",
+        version > 0 && idle > 0 && ` ${plural(idle, "instance")} will load it on first use.`,
         behind.map((i) => h("span", { class: "line error" }, `${instanceName(i)} runs version ${i.version}`, i.error && `: ${i.error}`))),
       deployments.length > 0 && table("Deployment history", [
         { title: "Version", cell: (d) => [String(d.version), " ", muted([rollbackText(d), d.invalidate && "invalidated the cache"].filter(Boolean).join(", "))] },

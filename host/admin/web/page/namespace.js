@@ -3,7 +3,7 @@
 import { get, may, namespacePath } from "./api.js"
 import { chartsCard } from "./charts.js"
 import { historyCard } from "./deployments.js"
-import { diagnosisCard, keysCard } from "./diagnosis.js"
+import { figuresCard, keysCard } from "./diagnosis.js"
 import { confirmAndPost } from "./dialogs.js"
 import { h } from "./dom.js"
 import { bytes, count, flatten, percent, plural, secondsSince } from "./format.js"
@@ -11,7 +11,7 @@ import { invalidationsCard } from "./invalidations.js"
 import { logEntries, logsCard } from "./logs.js"
 import { lookupCard } from "./lookup.js"
 import { originsCard } from "./origins.js"
-import { findingList, namespaceFindings } from "./problems.js"
+import { namespaceProblemsCard } from "./problems.js"
 import { columns, routeResponses, trafficTiles } from "./traffic.js"
 import { badge, button, card, facts, heading, loaded, muted, namespaceLink, note, table, tenantLink } from "./widgets.js"
 
@@ -30,7 +30,6 @@ export function namespaceView({ fleet }, name) {
   if (!state || resource.error?.status === 404) return [heading(name), h("div", { class: "card" }, loaded(resource, () => ""))]
 
   const totals = fleet.namespaces.find((n) => n.name === name) ?? { name, type: state.type, traffic: IDLE }
-  const findings = namespaceFindings(state.loader ? withLoggedError(totals) : totals).map((finding) => ({ ...finding, subject: "" }))
   const isCache = state.type.endsWith("cache")
   const isJoin = state.type === "join"
   const tenant = name.includes("/") && name.split("/")[0]
@@ -39,8 +38,7 @@ export function namespaceView({ fleet }, name) {
   return [
     heading(name, [[state.type, state.codec, state.loader?.engine && `${state.loader.engine} loader`].filter(Boolean).join(" · "), ...(tenant ? [" · tenant ", tenantLink(tenant)] : [])],
       may(fleet, "admin") && [!isJoin && clearButton(name, fleet.instance), isCache && invalidateButton(name)]),
-    findings.length > 0 && h("section", { id: "problems", class: "card", "aria-label": "Problems" }, findingList(findings)),
-    !isJoin && diagnosisCard(name),
+    h("div", { id: "attention", class: "columns" }, namespaceProblemsCard(state.loader ? withLoggedError(totals) : totals), figuresCard(name)),
     isJoin && h("p", { id: "join", class: "card note" }, "This namespace joins ", sibling(left), " and ", sibling(right), ". It stores no data, and its reads count in those two."),
     (!isJoin || routeResponses(totals.traffic) > 0) && trafficTiles(totals.traffic),
     chartsCard(totals.traffic, [totals], name),

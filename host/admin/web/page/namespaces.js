@@ -2,11 +2,11 @@
 
 import { setQuery } from "./address.js"
 import { may } from "./api.js"
+import { ranking } from "./diagnosis.js"
 import { h, valueOf } from "./dom.js"
 import { plural } from "./format.js"
 import { storedColumns } from "./memory.js"
-import { namespaceFindings } from "./problems.js"
-import { routeResponses, columns as traffic } from "./traffic.js"
+import { failures, routeResponses, columns as traffic } from "./traffic.js"
 import { card, heading, muted, namespaceLink, note, pager, table } from "./widgets.js"
 
 const PAGE_SIZE = 50
@@ -53,7 +53,7 @@ export function namespacesView({ fleet, query }) {
   const name = query.get("name") ?? ""
   const sort = query.get("sort") ?? "-reads"
   const found = sorted(fleet.namespaces.filter((n) =>
-    n.name.includes(name.trim().toLowerCase()) && (!query.has("errors") || namespaceFindings(n).length > 0)), sort)
+    n.name.includes(name.trim().toLowerCase()) && (!query.has("errors") || hasProblems(n))), sort)
   const pages = Math.ceil(found.length / PAGE_SIZE)
   const page = Math.max(1, Math.min(Math.floor(Number(query.get("page"))) || 1, pages))
   const rows = found.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE)
@@ -79,3 +79,10 @@ export function namespacesView({ fleet, query }) {
       may(fleet, "manage") && " The idle ones are on the tenant's page."),
   ]
 }
+
+/**
+ * The ranking has only the worst namespaces, so any failure counts too.
+ * @param {Api.Namespace} n
+ */
+const hasProblems = (n) => ranking().data?.namespaces.some(({ namespace }) => namespace === n.name) ||
+  failures(n.traffic) || n.traffic.limited || n.lastError || n.deployment?.error

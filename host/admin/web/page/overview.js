@@ -2,7 +2,6 @@
 
 import { chartsCard } from "./charts.js"
 import { deploymentsCard } from "./deployments.js"
-import { rankingCard } from "./diagnosis.js"
 import { h } from "./dom.js"
 import { plural } from "./format.js"
 import { instancesCard } from "./instances.js"
@@ -20,7 +19,6 @@ export function overviewView(context) {
   return [
     heading("Overview", scope.filter(Boolean).join(" · ")),
     h("div", { id: "attention", class: "columns" }, problemsCard(context), deploymentsCard(fleet)),
-    rankingCard(),
     trafficTiles(fleet.total),
     chartsCard(fleet.total, fleet.namespaces),
     busiestCard(fleet),

@@ -1,58 +1,68 @@
-// Finds what needs an operator's attention.
+// Lists what needs an operator's attention. Only the server judges and ranks namespaces.
 
+import { causesNote, diagnosisOf, ranking } from "./diagnosis.js"
 import { h } from "./dom.js"
-import { faultText, plural, timestamp } from "./format.js"
+import { faultText, plural, secondsSince, timestamp } from "./format.js"
 import { instanceName, readinessOf } from "./instances.js"
 import { memoryFindings } from "./memory.js"
 import { copyProblem, followerProblem } from "./regions.js"
-import { failures, serverErrors } from "./traffic.js"
-import { ago, badge, card, muted, namespaceLink, note } from "./widgets.js"
+import { ago, badge, card, loaded, muted, namespaceLink, note } from "./widgets.js"
 
-/** @typedef {{tone: import("./widgets.js").Tone, subject: import("./dom.js").Content, summary: string, details?: (string | undefined)[], origin?: import("./dom.js").Content}} Finding */
+/** @typedef {import("./dom.js").Content} Content */
+/**
+ * @typedef {object} Finding
+ * @property {import("./widgets.js").Tone} tone
+ * @property {Content} [subject]
+ * @property {Content} summary
+ * @property {string[]} [evidence]
+ * @property {(string | undefined)[]} [details] error messages
+ * @property {string} [excerpt] an error message that is cut to one line
+ * @property {Content} [origin]
+ * @property {string} [advice]
+ */
 
-/** @type {[Api.Counter | "serverErrors", (n: number) => string, boolean][]} The counter, its description, and whether it is an error. */
-const SYMPTOMS = [
-  ["serverErrors", (n) => `${plural(n, "response")} with a 5xx status`, true],
-  ["failedReads", (n) => plural(n, "failed read"), true],
-  ["failedLoads", (n) => plural(n, "failed load"), true],
-  ["failedWrites", (n) => plural(n, "failed write"), true],
-  ["degradedReads", (n) => `${plural(n, "read")} without Redis`, false],
-  ["limited", (n) => `${plural(n, "request")} over a limit`, false],
-]
+/** The codes of the server's findings that the page would otherwise repeat. */
+const REDIS_FULL = ["redis-full", "tenant-fills-redis"]
+const REDIS_UNREACHABLE = "redis-unreachable"
 
 /**
- * @param {Api.Namespace} namespace
- * @returns {Finding[]}
+ * @param {Api.Finding} finding
+ * @returns {Finding}
  */
-export function namespaceFindings({ name, traffic, lastError, lastErrorInstance, deployment }) {
-  const counts = { ...traffic, serverErrors: serverErrors(traffic) }
-  const symptoms = SYMPTOMS.filter(([counter]) => counts[counter])
-  const { openCircuits = 0, pendingInvalidations = 0 } = traffic
-  const summary = [
-    symptoms.length > 0 && `${symptoms.map(([counter, describe]) => describe(counts[counter] ?? 0)).join(", ")} in the last minute`,
-    openCircuits > 0 && `circuit breaker open on ${plural(openCircuits, "instance")}`,
-    pendingInvalidations > 0 && plural(pendingInvalidations, "pending invalidation"),
-  ].filter(Boolean).join("; ")
-  const failing = symptoms.some(([, , isError]) => isError) || openCircuits + pendingInvalidations > 0
-  // The last error is that of a load, and up to an hour old. It says nothing about limits, writes or Redis.
-  const cause = !summary || traffic.failedLoads || openCircuits > 0 ? lastError : undefined
-  /** @type {Finding[]} */
-  const findings = []
-  if (summary || lastError) {
-    findings.push({
-      tone: failing ? "error" : summary ? "warning" : "neutral", subject: namespaceLink(name), summary: summary || "A load failed recently",
-      details: [cause?.message], origin: cause && ["Last error ", ago(cause.at), ` on ${lastErrorInstance}`],
-    })
-  }
-  if (deployment?.error) findings.push({ tone: "error", subject: namespaceLink(name), summary: "The live deployment does not run everywhere", details: [deployment.error] })
-  return findings
+const fromServer = ({ severity = "warning", summary, evidence, advice }) => ({ tone: severity, summary, evidence, advice })
+
+/** @param {Api.Namespace} namespace */
+const lastFailure = ({ lastError, lastErrorInstance }) =>
+  muted("A load failed ", ago(lastError?.at), lastErrorInstance && ` on ${lastErrorInstance}`)
+
+/**
+ * Returns one short item for each ranked namespace, and then for each other one with a load error.
+ * @param {Api.Ranking["namespaces"]} ranked
+ * @param {Api.Namespace[]} namespaces
+ * @returns {[Finding[], Finding[]]}
+ */
+function namespaceFindings(ranked, namespaces) {
+  const failed = namespaces.filter(({ lastError }) => lastError)
+  const findings = ranked.map(({ namespace, finding }) => {
+    // The last error is up to an hour old, so it explains a finding only while loads fail.
+    const failing = failed.find(({ name, traffic }) => name === namespace && (traffic.failedLoads || traffic.openCircuits))
+    const { tone, summary } = fromServer(finding)
+    return { tone, summary, subject: namespaceLink(namespace), excerpt: failing?.lastError?.message }
+  })
+  const others = failed.filter(({ name }) => !ranked.some(({ namespace }) => namespace === name))
+    .sort((a, b) => secondsSince(a.lastError?.at) - secondsSince(b.lastError?.at))
+  return [findings, others.map((n) => ({ tone: "neutral", subject: namespaceLink(n.name), summary: lastFailure(n), excerpt: n.lastError?.message }))]
 }
 
 /**
+ * Returns the server's findings about the service, and then those that only the page knows.
  * @param {Context} context
- * @returns {Finding[]}
+ * @param {Api.Finding[]} reported
+ * @returns {[Finding[], Finding[]]}
  */
-function serviceFindings({ status, fleet }) {
+function serviceFindings({ status, fleet }, reported) {
+  const outage = reported.find(({ code }) => code === REDIS_UNREACHABLE)
+  const isUnexplained = (/** @type {string | undefined} */ state) => state && state !== "ready" && !(outage && state === "degraded")
   /** @type {Finding[]} */
   const findings = []
   const link = (/** @type {string} */ section, /** @type {string} */ text) => h("a", { href: `#/${section}` }, text)
@@ -61,15 +71,15 @@ function serviceFindings({ status, fleet }) {
     findings.push({ tone: "error", subject: fleet.instance, details: reload.errors?.map(faultText),
       summary: `The reload at ${timestamp(reload.at)} failed; the previous configuration is still active` })
   }
-  if (!fleet.instances && status.status !== "ready") findings.push({ tone: "warning", subject: fleet.instance, summary: readinessOf(status).text, details: [status.reason] })
+  if (!fleet.instances && isUnexplained(status.status)) findings.push({ tone: "warning", subject: fleet.instance, summary: readinessOf(status).text, details: [status.reason] })
   for (const instance of fleet.instances ?? []) {
     const subject = () => link("instances", instanceName(instance))
     const { tone, text } = readinessOf(instance)
-    if (instance.status && instance.status !== "ready") findings.push({ tone, subject: subject(), summary: text, details: [instance.reason] })
+    if (isUnexplained(instance.status)) findings.push({ tone, subject: subject(), summary: text, details: [instance.reason] })
     if (instance.reloadFailed && !instance.self) findings.push({ tone: "error", subject: subject(), summary: "The last reload failed; this instance's own page shows why" })
   }
   for (const warning of status.redis?.warnings ?? []) findings.push({ tone: "warning", subject: "Redis", summary: "Its memory settings are unsafe", details: [warning] })
-  findings.push(...memoryFindings())
+  if (!reported.some(({ code }) => REDIS_FULL.includes(code))) findings.push(...memoryFindings())
   const digests = new Set(fleet.instances?.map((instance) => instance.configDigest).filter(Boolean))
   if (digests.size > 1) findings.push({ tone: "warning", subject: link("instances", "Instances"), summary: `${digests.size} different configurations are running` })
   const followers = [
@@ -86,27 +96,58 @@ function serviceFindings({ status, fleet }) {
     if (summary) findings.push({ tone: "error", subject: subject(), summary, details: [follower.error] })
     if (follower.problemCount > 0) findings.push({ tone: "warning", subject: subject(), summary: `${plural(follower.problemCount, "difference")} from the home region` })
   }
-  return findings
+  return [reported.map((finding) => ({ ...fromServer(finding), details: finding === outage ? [status.reason] : [] })), findings]
 }
 
-const TONES = ["error", "warning", "neutral"]
 /** @type {Record<string, string>} */
 const LABELS = { error: "Error", warning: "Warning", neutral: "Earlier" }
 
 /** @param {Finding[]} findings */
-export const findingList = (findings) => h("ul", { class: "findings" }, findings.map(({ tone, subject, summary, details = [], origin }) =>
-  h("li", {}, badge(tone, LABELS[tone]), h("div", {},
-    h("p", {}, subject && h("strong", {}, subject), summary),
-    details.map((detail) => detail && h("code", {}, detail)), origin && muted(origin)))))
+export const findingList = (findings) => findings.length > 0 && h("ul", { class: "findings" },
+  findings.map(({ tone, subject, summary, evidence, details, excerpt, origin, advice }) =>
+    h("li", {}, badge(tone, LABELS[tone]), h("div", {},
+      h("p", {}, subject && h("strong", {}, subject), summary),
+      evidence?.map((line) => h("p", {}, muted(line))),
+      details?.map((detail) => detail && h("code", {}, detail)),
+      excerpt && h("code", { class: "excerpt", title: excerpt }, excerpt),
+      origin && muted(origin),
+      advice && h("p", {}, advice)))))
+
+/**
+ * Merges lists so that errors come first, without changing the order within any list.
+ * @param {...Finding[]} lists
+ */
+function errorsFirst(...lists) {
+  const end = (/** @type {Finding[]} */ list) => list.findLastIndex(({ tone }) => tone === "error") + 1
+  return [...lists.flatMap((list) => list.slice(0, end(list))), ...lists.flatMap((list) => list.slice(end(list)))]
+}
+
+const noFindings = () => note(badge("good", "OK"), " No findings.")
 
 const MAX_FINDINGS = 6
 
 /** @param {Context} context */
 export function problemsCard(context) {
-  const worstFirst = context.fleet.namespaces.toSorted((a, b) => failures(b.traffic) - failures(a.traffic))
-  const findings = [...serviceFindings(context), ...worstFirst.flatMap(namespaceFindings)]
-    .sort((a, b) => TONES.indexOf(a.tone) - TONES.indexOf(b.tone))
-  const shown = context.query.has("problems") ? findings : findings.slice(0, MAX_FINDINGS)
+  const resource = ranking()
+  const [reported, own] = serviceFindings(context, resource.data?.findings ?? [])
+  const [ranked, earlier] = namespaceFindings(resource.data?.namespaces ?? [], context.fleet.namespaces)
+  const findings = errorsFirst(reported, ranked, ...own.map((finding) => [finding]), earlier)
+  const showsAll = context.query.has("problems")
+  const shown = showsAll ? findings : findings.slice(0, MAX_FINDINGS)
   return card({ id: "problems", title: "Problems", aside: shown.length < findings.length && h("a", { href: "#/?problems" }, `Show all ${findings.length}`) },
-    findings.length > 0 ? findingList(shown) : note(badge("good", "OK"), " No errors now, and no failed load in the last hour."))
+    findingList(shown),
+    loaded(resource, ({ notes }) => (findings.length === 0 ? noFindings() : showsAll && notes?.map((text) => note(text)))))
+}
+
+/** @param {Api.Namespace} namespace */
+export function namespaceProblemsCard(namespace) {
+  const { name, type, lastError } = namespace
+  const resource = diagnosisOf(name)
+  const findings = resource.data?.findings.map(fromServer) ?? []
+  if (lastError && !findings.some(({ evidence }) => evidence?.some((line) => line.includes(lastError.message)))) {
+    findings.push({ tone: "neutral", summary: lastFailure(namespace), details: [lastError.message] })
+  }
+  if (type === "join" && findings.length === 0) return undefined // its reads count in other namespaces
+  return card({ id: "problems", title: "Problems", aside: resource.data?.headline }, findingList(findings),
+    loaded(resource, (report) => [findings.length === 0 && noFindings(), causesNote(report), ...(report.notes ?? []).map((text) => note(text))]))
 }
