@@ -202,8 +202,7 @@ func followRollout(ctx context.Context, api *apiClient, namespace string, versio
 					once(i.name() + " " + i.state())
 				}
 			}
-			total := len(status.Instances)
-			once(fmt.Sprintf("live on %d of %d %s", total-len(behind), total, word(total == 1, "instance", "instances")))
+			once(status.progress(len(behind)))
 			if len(behind) == 0 {
 				for _, name := range status.Absent {
 					once("warning: " + name + " " + absentState)

@@ -17,9 +17,23 @@ type deploymentStatus struct {
 	Deployments []deployment     `json:"deployments"`
 	Instances   []instanceReport `json:"instances"`
 	Absent      []string         `json:"absent,omitempty"`
+	Idle        int              `json:"idle,omitempty"`
 }
 
-const absentState = "has another configuration and does not report this namespace"
+// progress describes a rollout in which some of the reporting instances are behind.
+func (s deploymentStatus) progress(behind int) string {
+	total := len(s.Instances) + s.Idle
+	line := fmt.Sprintf("live on %d of %d %s", len(s.Instances)-behind, total, word(total == 1, "instance", "instances"))
+	if s.Idle > 0 {
+		line += fmt.Sprintf("; %d %s", s.Idle, idleState)
+	}
+	return line
+}
+
+const (
+	absentState = "has another configuration and does not report this namespace"
+	idleState   = "will load the live version on first use"
+)
 
 type deployment struct {
 	Version    uint64          `json:"version"`
@@ -110,6 +124,9 @@ func (d deploymentsCommand) Run(ctx context.Context, io *streams, api *apiClient
 	}
 	for _, name := range status.Absent {
 		rows = append(rows, name+"\t-\t"+absentState)
+	}
+	if status.Idle > 0 {
+		rows = append(rows, fmt.Sprintf("%d more\t-\t%s", status.Idle, idleState))
 	}
 	return writeTable(io.out, rows)
 }

@@ -50,7 +50,13 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 	if refused != nil && !errors.As(refused, &faults) {
 		return nil, refuse(refused)
 	}
-	warn(io, cfg.Warnings)
+	for _, warning := range cfg.Warnings {
+		if failsEveryRequest(warning) {
+			faults.Faults = append(faults.Faults, warning)
+			refused = faults
+		}
+	}
+	warn(io, slices.DeleteFunc(cfg.Warnings, failsEveryRequest))
 	log := logging.New(io.err, logging.Options{})
 	log.Hide(cfg.Secrets()...)
 	err = host.Check(ctx, cfg, host.Options{Logger: log.Logger, Worker: worker}, v.Offline || refused != nil)
@@ -72,6 +78,11 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 		return cfg, checkOnline(ctx, io, cfg)
 	}
 	return cfg, openFailed(ctx, err)
+}
+
+// failsEveryRequest recognizes the warning of a short secret. Only compatibility lets the service start with it.
+func failsEveryRequest(f config.Fault) bool {
+	return strings.Contains(f.Message, "could not be masked in responses")
 }
 
 func lacksVersion(f config.Fault) bool {

@@ -29,7 +29,12 @@ func (r *reader) originSecrets(n *document.Node, l *Loader) map[string]Secret {
 				case s.OAuth != nil:
 					names = append(names, clientSecrets(s.OAuth)...)
 				case len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:
-					r.Warn(e.Value, "requests to the origin fail, because the secret %s has fewer than %d bytes and could not be masked in responses; use a longer one", name, plan.MinOriginSecret)
+					report := r.Warn // what earlier releases have accepted must still start
+					if r.strict {
+						report = r.Fail
+					}
+					report(e.Value, "requests to the origin fail, because the secret %s has fewer than %d bytes and "+
+						"could not be masked in responses; use a longer one", name, plan.MinOriginSecret)
 				}
 			}
 		}

@@ -163,3 +163,21 @@ func TestMaximumsOfLoadersBoundJoinsAndHTTPLoaders(t *testing.T) {
 		t.Errorf("the join's script has the limits %+v", got)
 	}
 }
+
+func TestOnlyAStoredDefinitionMayHaveAShortSecretInAHeader(t *testing.T) {
+	c, err := Load("config.yaml", strings.NewReader(`version: 1
+deploy: { key: 0123456789abcdef }
+tenants: { plans: { basic: { allow: { http: "http://origin.invalid" } } } }`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const definition = `namespaces: { a: { loader: { http: { origin: "http://origin.invalid", headers: { X-Key: "{{secret:key}}" } } } } }`
+	for _, strict := range []bool{false, true} {
+		r := field.NewReader(nil)
+		screen := plan.Screen{Plan: c.Tenants.Plans["basic"], Reader: r, Tenant: "shop", Strict: strict}
+		c.ReadTenant(screen, plan.Parse([]byte(definition), r.Faults), map[string]string{"key": "abc"})
+		if err := r.Err(); (err != nil) != strict {
+			t.Errorf("strict=%v: %v", strict, err)
+		}
+	}
+}

@@ -13,7 +13,7 @@ import (
 const (
 	// slow is several times the cost of a whole load with pooled state.
 	slow = 5 * time.Millisecond
-	// The fastest run counts, because a busy machine delays some. No run starts once the budget is
+	// The fastest run counts, because some include a garbage collection. No run starts once the budget is
 	// spent, except that a first one is repeated unless it has taken maxDelay.
 	maxRuns  = 5
 	budget   = 250 * time.Millisecond

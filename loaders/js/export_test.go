@@ -1,6 +1,7 @@
 package js
 
 import (
+	"context"
 	"time"
 
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -60,4 +61,12 @@ func CountWorkers(s *Supervisor) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.workers)
+}
+
+// TimeTopLevel measures a loader's top level once. It first calls delay with the process ID of each worker.
+func TimeTopLevel(ctx context.Context, l Loader, delay func(pid int)) (time.Duration, error) {
+	for _, s := range l.(*single).pool.seats() {
+		delay(s.worker.PID())
+	}
+	return l.(*single).timeTopLevel(ctx)
 }

@@ -345,17 +345,6 @@ func (l *single) inspect(ctx context.Context) (exports guest.Exports, fetched bo
 	return exports, fetched, err
 }
 
-// timeTopLevel runs the top level without capabilities, so that it repeats no request or log line.
-func (l *single) timeTopLevel(ctx context.Context) (took time.Duration, err error) {
-	err = l.execute(ctx, guest.Call{Derive: l.spec.KeyFunction}, func(ctx context.Context, i instance, _ *host, c guest.Call) error {
-		began := time.Now()
-		_, err := i.Inspect(ctx, new(denyingHost), c)
-		took = time.Since(began)
-		return err
-	})
-	return took, err
-}
-
 func (l *single) run(ctx context.Context, c guest.Call) ([]loader.Outcome, error) {
 	var out []loader.Outcome
 	err := l.execute(ctx, c, func(ctx context.Context, i instance, h *host, c guest.Call) (err error) {

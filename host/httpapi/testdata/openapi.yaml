@@ -702,6 +702,7 @@ components:
               error: { type: string, description: Why it cannot }
               seen: { type: string, format: date-time }
         absent: { type: array, description: The instances that have another configuration and do not report this namespace, items: { type: string } }
+        idle: { type: integer, description: How many further instances do not have the tenant's namespace open. They read the live version when they open it }
         regions:
           type: array
           description: The other regions, if the request has asked for them. It is empty in a follower

@@ -85,3 +85,18 @@ func (m *Manager) absent(ctx context.Context, reporting []Instance) (names []str
 	}
 	return names
 }
+
+// idle counts the instances that neither report the namespace nor are absent.
+func (f *Follower) idle(ctx context.Context, reporting []Instance) (count int) {
+	if f.tenant == "" { // every instance opens the namespaces of its configuration
+		return 0
+	}
+	all, _ := f.m.roster.List(ctx) // only a hint
+	for _, other := range all {
+		reports := slices.ContainsFunc(reporting, func(i Instance) bool { return i.ID == other.ID })
+		if !reports && other.ConfigDigest == f.m.roster.Self().ConfigDigest {
+			count++
+		}
+	}
+	return count
+}

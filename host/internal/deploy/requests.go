@@ -41,6 +41,8 @@ type Status struct {
 	Instances   []Instance   `json:"instances"`
 	// Absent names the instances that have another configuration and do not report the namespace.
 	Absent []string `json:"absent,omitempty"`
+	// Idle counts the other instances that do not have a tenant's namespace open. They read the live version when they open it.
+	Idle int `json:"idle,omitempty"`
 	// ConfiguredLoader means that the configuration has code of its own, which is version 0.
 	ConfiguredLoader bool `json:"configuredLoader,omitempty"`
 }
@@ -99,7 +101,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 		instances[i].Current = instance.runs(live)
 	}
 	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances),
-		ConfiguredLoader: f.settings.Load().hasConfigured}, nil
+		Idle: f.idle(ctx, instances), ConfiguredLoader: f.settings.Load().hasConfigured}, nil
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.

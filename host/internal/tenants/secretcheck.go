@@ -11,9 +11,10 @@ import (
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/placeholder"
 )
 
-// trySecret refuses a value with which a loader that works now would fail.
+// trySecret refuses a value with which a loader would fail.
 func (m *Manager) trySecret(ctx context.Context, tenant, name, value string) *problem.Problem {
 	cfg := m.catalog.Config()
 	if refused := homeregion.Refuse(cfg.Region); refused != nil { // before any work
@@ -43,7 +44,7 @@ func (m *Manager) trySecret(ctx context.Context, tenant, name, value string) *pr
 	return m.tryLoaders(ctx, tenant, "the secret", proposed)
 }
 
-// unsendable says why loaders that can send a secret now could not send its new value, or returns "".
+// unsendable says why loaders could not send a secret's new value, or returns "".
 func unsendable(namespaces []config.Namespace, name, value string) string {
 	hasControl := func(text string) bool {
 		return strings.ContainsFunc(text, func(r rune) bool { return r <= unicode.MaxASCII && unicode.IsControl(r) && r != '\t' })
@@ -58,6 +59,9 @@ func unsendable(namespaces []config.Namespace, name, value string) string {
 		old, sends := ns.Loader.Secrets[name]
 		isHTTP := ns.Loader.Engine == config.HTTP
 		switch {
+		case isHTTP && old.OAuth == nil && isShort(value) && isInHeader(ns.Loader, name):
+			return fmt.Sprintf("it has fewer than %d bytes, so namespace %s could not send it in loader.http.headers; use a longer one",
+				plan.MinOriginSecret, ns.Name)
 		case !sends, old.OAuth != nil, slices.Contains(ns.Loader.FetchTLS.Secrets.Names(), name):
 		case (isHTTP || !exposed) && hasControl(value) && !hasControl(old.Value):
 			return "it has a line break or another control character, so loaders could no longer send it; " +
@@ -67,4 +71,13 @@ func unsendable(namespaces []config.Namespace, name, value string) string {
 		}
 	}
 	return ""
+}
+
+func isInHeader(l *config.Loader, secret string) bool {
+	for _, template := range l.HTTP.HeadersToAdd() {
+		if slices.Contains(placeholder.Names(template), secret) {
+			return true
+		}
+	}
+	return false
 }

@@ -169,3 +169,25 @@ func TestSecretThatCannotBeSentIsRefused(t *testing.T) {
 		})
 	}
 }
+
+func TestShortSecretInAHeaderIsRefusedInEitherOrder(t *testing.T) {
+	const definition = `{ plan: basic, namespaces: { users: { loader: {
+  http: { origin: "https://api.example.com", headers: { X-Key: "{{secret:api-key}}" } } } } } }`
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.Apply(f.Context(), f.config(a.dir, firstKey, `{ allow: { http: "https://api.example.com" } }`))
+		a.put("shop", definition)
+		ofSecret := a.PutSecret(f.Context(), operator, "shop", "api-key", []byte("abcde"), false)
+		a.putSecret("shop", "abcdef")
+
+		a.put("blog", "{ plan: basic }")
+		a.putSecret("blog", "abcde")
+		_, ofDefinition := a.Put(f.Context(), operator, PutRequest{Name: "blog", Body: []byte(definition)})
+
+		for change, refused := range map[string]*problem.Problem{"secret": ofSecret, "definition": ofDefinition} {
+			if refused == nil || !strings.Contains(refused.Detail, "fewer than 6 bytes") {
+				f.Errorf("the answer to the %s is %+v", change, refused)
+			}
+		}
+	})
+}

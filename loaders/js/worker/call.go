@@ -41,6 +41,9 @@ func (s *Script) Inspect(ctx context.Context, h guest.Host, c guest.Call) (guest
 	if err != nil {
 		return guest.Exports{}, err
 	}
+	if timed, ok := h.(interface{ AddCPUTime(time.Duration) }); ok {
+		timed.AddCPUTime(r.CPU)
+	}
 	return r.Exports, nil
 }
 

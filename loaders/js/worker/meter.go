@@ -116,3 +116,23 @@ func (h *meteredHost) Observe(a guest.Activity) {
 	}
 	h.remoteHost.Observe(a)
 }
+
+// timedHost measures the turns of an Inspect in a dedicated worker, and limits nothing.
+type timedHost struct {
+	*remoteHost
+	used  *time.Duration
+	clock threadClock
+}
+
+// Occupy begins a turn.
+func (h *timedHost) Occupy(context.Context) error {
+	runtime.LockOSThread()
+	h.clock = startThreadClock()
+	return nil
+}
+
+// Vacate ends a turn.
+func (h *timedHost) Vacate() {
+	*h.used += h.clock.elapsed()
+	runtime.UnlockOSThread()
+}

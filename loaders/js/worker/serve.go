@@ -155,6 +155,8 @@ func (s *server) run(ctx context.Context, script *script, m *wire.Call) {
 	var host guest.Host = remote
 	if script.footprint > 0 {
 		host = &meteredHost{remoteHost: remote, lane: script.lane, used: &result.CPU}
+	} else if m.Inspect {
+		host = &timedHost{remoteHost: remote, used: &result.CPU}
 	}
 	if m.Inspect {
 		result.Exports, result.Err = script.Inspect(ctx, host, m.Call)

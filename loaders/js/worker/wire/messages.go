@@ -202,7 +202,7 @@ type Result struct {
 	Err      error
 	Exports  guest.Exports // of an Inspect
 	Outcomes []loader.Outcome
-	CPU      time.Duration // what the call used; only a shared worker measures it
+	CPU      time.Duration // what the call used; a dedicated worker measures only an Inspect
 	Grown    bool          // from now on, the worker can map less than MaxMemory more
 }
 
