@@ -50,13 +50,7 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 	if refused != nil && !errors.As(refused, &faults) {
 		return nil, refuse(refused)
 	}
-	for _, warning := range cfg.Warnings {
-		if failsEveryRequest(warning) {
-			faults.Faults = append(faults.Faults, warning)
-			refused = faults
-		}
-	}
-	warn(io, slices.DeleteFunc(cfg.Warnings, failsEveryRequest))
+	warn(io, cfg.Warnings)
 	log := logging.New(io.err, logging.Options{})
 	log.Hide(cfg.Secrets()...)
 	err = host.Check(ctx, cfg, host.Options{Logger: log.Logger, Worker: worker}, v.Offline || refused != nil)
@@ -78,11 +72,6 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 		return cfg, checkOnline(ctx, io, cfg)
 	}
 	return cfg, openFailed(ctx, err)
-}
-
-// failsEveryRequest recognizes the warning of a short secret. Only compatibility lets the service start with it.
-func failsEveryRequest(f config.Fault) bool {
-	return strings.Contains(f.Message, "could not be masked in responses")
 }
 
 func lacksVersion(f config.Fault) bool {
