@@ -36,6 +36,13 @@ const (
 
 func fail(name, format string, args ...any) error { return &Error{name, fmt.Sprintf(format, args...)} }
 
+// GapError is a NotSupportedError for input that Node.js accepts.
+type GapError struct{ error }
+
+func (e GapError) Unwrap() error { return e.error }
+
+func gap(format string, args ...any) error { return GapError{fail(notSupported, format, args...)} }
+
 // Params is the union of the API's algorithm dictionaries. A member that was
 // not given is nil or the empty string.
 type Params struct {

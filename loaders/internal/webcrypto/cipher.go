@@ -72,7 +72,7 @@ func gcm(block cipher.Block, p Params, data []byte, encrypt bool) (out []byte, e
 	case !slices.Contains([]int{32, 64, 96, 104, 112, 120}, *p.TagLength):
 		err = fmt.Errorf("%d is not a valid tagLength; use 128", *p.TagLength)
 	case *p.TagLength < 96 || len(p.IV) != 12:
-		err = fail(notSupported, "tagLength must be 128, or at least 96 with an iv of 12 bytes")
+		err = gap("tagLength must be 128, or at least 96 with an iv of 12 bytes")
 	default:
 		aead, err = cipher.NewGCMWithTagSize(block, *p.TagLength/8)
 	}

@@ -190,7 +190,7 @@ func (k *Key) marshalJWK() ([]byte, error) {
 	switch private := k.private.(type) {
 	case *rsa.PrivateKey:
 		if len(private.Primes) != 2 {
-			return nil, fail(notSupported, "a multi-prime RSA key cannot be exported as jwk")
+			return nil, gap("a multi-prime RSA key cannot be exported as jwk")
 		}
 		j.D, j.P, j.Q = private.D.Bytes(), private.Primes[0].Bytes(), private.Primes[1].Bytes()
 		j.DP, j.DQ, j.QI = private.Precomputed.Dp.Bytes(), private.Precomputed.Dq.Bytes(), private.Precomputed.Qinv.Bytes()

@@ -208,9 +208,9 @@ func generateRSA(p Params) (*rsa.PrivateKey, error) {
 	case e.Bit(0) == 0 || e.BitLen() < 2:
 		return nil, errors.New("publicExponent must be odd and at least 3")
 	case *p.ModulusLength < minRSABits || *p.ModulusLength > maxGeneratedRSABits:
-		return nil, fail(notSupported, "modulusLength must be from %d to %d, not %d", minRSABits, maxGeneratedRSABits, *p.ModulusLength)
+		return nil, gap("modulusLength must be from %d to %d, not %d", minRSABits, maxGeneratedRSABits, *p.ModulusLength)
 	case e.Cmp(big.NewInt(65537)) != 0:
-		return nil, fail(notSupported, "publicExponent must be 65537, which is new Uint8Array([1, 0, 1])")
+		return nil, gap("publicExponent must be 65537, which is new Uint8Array([1, 0, 1])")
 	}
 	return rsa.GenerateKey(rand.Reader, *p.ModulusLength)
 }

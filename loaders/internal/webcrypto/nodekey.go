@@ -80,7 +80,7 @@ func parsePEM(text []byte) (*Key, error) {
 	var certificate *pem.Block
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "" {
-			return nil, errors.New(`encrypted keys are not supported; decrypt the key with "openssl pkey"`)
+			return nil, gap(`encrypted keys are not supported; decrypt the key with "openssl pkey"`)
 		}
 		if block.Type == "CERTIFICATE" {
 			certificate = cmp.Or(certificate, block)

@@ -24,6 +24,9 @@ var nodeHashes = map[string]crypto.Hash{
 	"sha3-224": crypto.SHA3_224, "sha3-256": crypto.SHA3_256, "sha3-384": crypto.SHA3_384, "sha3-512": crypto.SHA3_512,
 }
 
+// otherHashes are parts of the names that only Node or workerd know.
+var otherHashes = []string{"blake2", "dsa", "md4", "md5-", "pkcs1", "ripemd", "rmd160", "sha1-2", "shake", "sm3", "ssl3"}
+
 // hashAliases reduces OpenSSL's other names, such as RSA-SHA256 and SHA-512/256.
 var hashAliases = strings.NewReplacer("rsa-", "", "withrsaencryption", "", "sha-", "sha", "/", "-")
 
@@ -35,7 +38,11 @@ func NodeHash(name string) (crypto.Hash, error) {
 	if h, ok := nodeHashes[hashAliases.Replace(strings.ToLower(name))]; ok {
 		return h, nil
 	}
-	return 0, fmt.Errorf("the hash %.40q is not supported; use one of %s", name, strings.Join(NodeHashes(), ", "))
+	newError := fmt.Errorf
+	if slices.ContainsFunc(otherHashes, func(part string) bool { return strings.Contains(strings.ToLower(name), part) }) {
+		newError = gap
+	}
+	return 0, newError("the hash %.40q is not supported; use one of %s", name, strings.Join(NodeHashes(), ", "))
 }
 
 // saltAuto is Node's salt length for the longest salt in signing, and for any in verifying.

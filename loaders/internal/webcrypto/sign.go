@@ -79,7 +79,7 @@ func (p Params) pssOptions() (*rsa.PSSOptions, error) {
 	}
 	// crypto/rsa would read 0 as "any length".
 	if n := *p.SaltLength; n == 0 || n > maxRSABits/8 {
-		return nil, fail(notSupported, "saltLength must be from 1 to %d, not %d", maxRSABits/8, n)
+		return nil, gap("saltLength must be from 1 to %d, not %d", maxRSABits/8, n)
 	}
 	return &rsa.PSSOptions{SaltLength: *p.SaltLength}, nil
 }

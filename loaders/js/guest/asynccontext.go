@@ -133,7 +133,9 @@ func (h webHost) Stores() goja.Value {
 	case nil:
 		return nil
 	case unknownFrame:
-		panic(h.rt.NewTypeError("AsyncLocalStorage cannot follow this thenable; await it in an async function instead of returning it"))
+		const message = "AsyncLocalStorage cannot follow this thenable; await it in an async function instead of returning it"
+		h.NoteGap("", message)
+		panic(h.rt.NewTypeError(message))
 	default:
 		return f.stores
 	}

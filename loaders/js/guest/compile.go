@@ -38,6 +38,8 @@ const (
 type Program struct {
 	main     *goja.Program
 	platform *web.Platform
+
+	allowsFallbacks bool
 }
 
 // SyntaxError is a script that cannot be compiled.
@@ -73,7 +75,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform}, nil
+	return &Program{main: main, platform: platform, allowsFallbacks: fallbackDirective.Match(source)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

@@ -132,11 +132,11 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 	if r.exports.load == nil {
 		if r.exports, err = r.enter(); err != nil {
 			r.markBroken()
-			return err
+			return r.checkGaps(c, err)
 		}
 	}
 	c.firstFrame.stores = r.topLevelStores
-	return f(r, r.exports)
+	return r.checkGaps(c, f(r, r.exports))
 }
 
 // recovered makes a failure of the engine the script's: it is the script that
@@ -186,6 +186,7 @@ type run struct {
 	lastTimerID    int64
 	asyncContext   *asyncContext // nil until the script sets a store
 	topLevelStores goja.Value
+	gaps           []gap
 
 	trampoline goja.Callable // calls tried; reused because creating a function is expensive
 	tried      func()

@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"regexp"
+	"slices"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/token"
 	"github.com/dop251/goja/unistring"
 
+	"github.com/cocache/cocache/loaders/js/internal/intl"
 	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
@@ -29,15 +30,13 @@ var alternatives = map[string]string{
 	"window":         "; use globalThis",
 }
 
-// missingMembers matches properties of built-in objects that only other engines have.
-var missingMembers = regexp.MustCompile(`^Intl\.(DisplayNames|DurationFormat|Locale|Segmenter|supportedValuesOf)$`)
-
 // missingMember returns the name of an expression such as `Intl.Locale`, which is then treated
 // like a global variable.
 func missingMember(node any) string {
 	if dot, ok := node.(*ast.DotExpression); ok {
-		if object, ok := dot.Left.(*ast.Identifier); ok {
-			return missingMembers.FindString(object.Name.String() + "." + dot.Identifier.Name.String())
+		name := dot.Identifier.Name.String()
+		if object, ok := dot.Left.(*ast.Identifier); ok && object.Name == "Intl" && slices.Contains(intl.Missing, name) {
+			return "Intl." + name
 		}
 	}
 	return ""

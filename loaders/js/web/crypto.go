@@ -61,6 +61,7 @@ func (s subtle) check(err error) {
 	if err == nil {
 		return
 	}
+	s.noteCryptoGap("crypto.subtle: ", err)
 	name := "OperationError"
 	if named, ok := errors.AsType[*webcrypto.Error](err); ok {
 		name = named.Name
@@ -69,6 +70,12 @@ func (s subtle) check(err error) {
 		panic(s.rt.NewTypeError("crypto.subtle: %s", err))
 	}
 	panic(s.domException(name, "crypto.subtle: %s", err))
+}
+
+func (r *Realm) noteCryptoGap(prefix string, err error) {
+	if _, ok := errors.AsType[webcrypto.GapError](err); ok {
+		r.gaps().NoteGap("", prefix+err.Error())
+	}
 }
 
 func (s subtle) buffer(data []byte, err error) goja.Value {

@@ -2,6 +2,7 @@ package web
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -32,34 +33,34 @@ func dateNatives(r *Realm) members { return members{"Date": r.builtin.Get("Date"
 
 func utcNatives(r *Realm) members { return members{"Date": r.newDateClass()} }
 
-// maxIntlWarnings bounds the warnings of one runtime.
-const maxIntlWarnings = 16
-
-// warner is a Host that can write a warning to the namespace's log.
-type warner interface{ Warn(message string) }
-
-// intlRealm is a Realm with the state that only users of Intl need.
+// intlRealm is a Realm that attributes gaps to one member of Intl.
 type intlRealm struct {
 	*Realm
-	warned []string
+	member string
 }
 
 func intlNatives(realm *Realm) members {
-	r := &intlRealm{Realm: realm}
+	of := func(member string) *intlRealm { return &intlRealm{realm, member} }
+	r := of("getCanonicalLocales")
 	parse := func(name string) language.Tag {
 		tag, err := intl.ParseLocale(name)
 		r.throwIntl(err)
 		return tag
 	}
 	return members{
-		"dateTimeFormat":     r.newDateTimeFormat,
-		"numberFormat":       r.newNumberFormat,
-		"collator":           r.newCollator,
-		"pluralRules":        r.newPluralRules,
-		"listFormat":         r.newListFormat,
-		"relativeTimeFormat": r.newRelativeTimeFormat,
-		"refuse":             r.refuse,
-		"warn":               r.warnOnce,
+		"dateTimeFormat":     of("DateTimeFormat").newDateTimeFormat,
+		"numberFormat":       of("NumberFormat").newNumberFormat,
+		"collator":           of("Collator").newCollator,
+		"pluralRules":        of("PluralRules").newPluralRules,
+		"listFormat":         of("ListFormat").newListFormat,
+		"relativeTimeFormat": of("RelativeTimeFormat").newRelativeTimeFormat,
+		"missing":            strings.Join(intl.Missing, " "),
+		"allowsFallbacks":    r.gaps().AllowsFallbacks(),
+		"isPolyfilled":       func(member string) bool { return slices.Contains(r.platform.polyfilled, member) },
+		"noteGap":            r.gaps().NoteGap,
+		"notePolyfill":       r.gaps().NotePolyfill,
+		"refuse":             func(member, message string) { of(member).refuse(message) },
+		"inICU":              func(locale string) bool { return intl.InICU(parse(locale)) },
 		"canonical":          func(locale string) string { return parse(locale).String() },
 		"canFormat":          func(locale string) bool { return intl.CanFormat(parse(locale)) },
 		"canCollate":         func(locale string) bool { return intl.CanCollate(parse(locale)) },
@@ -199,19 +200,13 @@ func (r *Realm) intlOptions(options goja.Value) intl.Options {
 
 func (r *intlRealm) refuse(message string) { r.throwIntl(intl.Unsupported(errors.New(message))) }
 
-// warnOnce logs that something is unsupported. Libraries notice that, and fall back to other text.
-func (r *intlRealm) warnOnce(message string) {
-	host, ok := r.host.(warner)
-	if ok && len(r.warned) < maxIntlWarnings && !slices.Contains(r.warned, message) {
-		r.warned = append(r.warned, message)
-		host.Warn(message)
-	}
-}
-
 // throwIntl throws err, if there is one, as the error class that ECMA-402 specifies.
 func (r *intlRealm) throwIntl(err error) {
 	if _, ok := errors.AsType[intl.UnsupportedError](err); ok {
-		r.warnOnce("Intl threw a RangeError; a script that catches it may return the wrong text: " + err.Error())
+		if !strings.HasPrefix(err.Error(), "Intl.") {
+			err = fmt.Errorf("Intl.%s: %w", r.member, err)
+		}
+		r.gaps().NoteGap(r.member, err.Error())
 	}
 	if _, ok := errors.AsType[intl.TypeError](err); ok {
 		panic(r.newError("TypeError", "%v", err))

@@ -27,7 +27,7 @@ type nodeHost interface {
 func nodeParts() []part {
 	return []part{
 		{name: "node-modules", globals: []string{NodeRequire}, natives: nodeModuleNatives},
-		{name: "node-unsupported", globals: []string{"WebSocket"}},
+		{name: "node-unsupported", globals: []string{"WebSocket"}, natives: gapNatives},
 		{name: "node-async", globals: []string{"AsyncLocalStorage", "AsyncResource"}, natives: nodeHostNatives},
 		{name: "node-process", globals: []string{"process"}, natives: nodeHostNatives},
 		{name: "node-timers", globals: []string{"setImmediate", "clearImmediate"}},

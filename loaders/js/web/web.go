@@ -32,6 +32,8 @@ type Platform struct {
 	byGlobal map[string]string // the name of the part that exports each global
 	preload  []string
 	patterns *patternCache
+
+	polyfilled []string // members of Intl
 }
 
 type compiledPart struct {
@@ -47,6 +49,7 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 func NewPlatformFor(script string) *Platform {
 	p := new(*basePlatforms[utcGlobals() != nil]())
 	p.patterns = &patternCache{}
+	p.polyfilled = polyfilledMembers(script)
 	for _, part := range parts() {
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
 			part.detect != nil && part.detect(script) {

@@ -1,5 +1,30 @@
 package intl
 
+import (
+	"strings"
+
+	"golang.org/x/text/language"
+)
+
+// Missing lists the members of Intl that this package does not implement.
+var Missing = []string{"DisplayNames", "DurationFormat", "Locale", "Segmenter", "supportedValuesOf"}
+
+// ICU formats the languages that have plural rules, with these exceptions.
+const (
+	onlyFormats = " agq ba bas bgc bua ccp dav dje dua dyo ebu ewo gaa guz kam kgp khq ki kln ksf kxv lmo lrc lu luo" +
+		" luy mai mer mfe mgh mi mni mua mzn nds nmg nus oc pms qu raj rn rw sa sbp shn szl tg tok tt twq tyv vai" +
+		" vmw xnr yav yrl za zgh "
+	onlyPlurals = " an bal dv guw hnj io iu jbo kaj kcg lld nah nr ny osa pap sdh sgs sma smi smj sms ss ssy tig tpi" +
+		" ts ve vo wa "
+)
+
+// InICU reports whether Node.js has formats for a locale's language.
+func InICU(tag language.Tag) bool {
+	base, _, _ := tag.Raw()
+	name := " " + base.String() + " "
+	return strings.Contains(onlyFormats, name) || CanPluralize(tag) && !strings.Contains(onlyPlurals, name)
+}
+
 // UnsupportedError is a RangeError for input that ECMA-402 allows and this package does not implement.
 type UnsupportedError struct{ error }
 

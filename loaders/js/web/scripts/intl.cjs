@@ -1,5 +1,7 @@
-// Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat. The other
-// constructors are left undefined, because libraries test for them and have fallbacks.
+// Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat.
+//
+// What is missing looks present and refuses when it is used, because many packages test for more than they use.
+// It is absent for a script that has a polyfill for it, or that allows fallbacks.
 
 /**
  * @typedef {{type: string, value: string}} Part
@@ -17,8 +19,13 @@
  *   pluralRules(locales: string, options: unknown): object,
  *   listFormat(locales: string, options: unknown): Separators,
  *   relativeTimeFormat(locales: string, options: unknown): Formatter,
- *   refuse(message: string): never,
- *   warn(message: string): void,
+ *   missing: string,
+ *   allowsFallbacks: boolean,
+ *   isPolyfilled(member: string): boolean,
+ *   noteGap(member: string, message: string): void,
+ *   notePolyfill(member: string): void,
+ *   refuse(member: string, message: string): never,
+ *   inICU(locale: string): boolean,
  *   canonical(locale: string): string,
  *   canFormat(locale: string): boolean,
  *   canCollate(locale: string): boolean,
@@ -35,14 +42,35 @@ const state = Symbol("state");
 /** @param {unknown} locales */
 function getCanonicalLocales(locales = []) {
   if (typeof locales === "string") return [native.canonical(locales)];
-  const list = /** @type {ArrayLike<unknown>} */ (locales);
-  if (list.length > maxLocales) native.refuse(`a list of locales may have at most ${maxLocales} entries`);
+  const isLocale = Object(locales)[Symbol.toStringTag] === "Intl.Locale";
+  const list = /** @type {ArrayLike<unknown>} */ (isLocale ? [locales] : locales);
+  if (list.length > maxLocales) native.refuse("", `a list of locales may have at most ${maxLocales} entries`);
   return [...new Set(Array.from(list, (locale) => native.canonical(`${locale}`)))];
+}
+
+/** @param {string} member */
+const looksComplete = (member) => !native.allowsFallbacks && !native.isPolyfilled(member);
+
+/**
+ * Reports whether a constructor supports a locale. Passing over one that Node.js would use is a gap.
+ * @param {string} member @param {string} locale
+ */
+function supports(member, locale) {
+  if (member === "PluralRules") return native.canPluralize(locale);
+  if (member === "Collator" ? native.canCollate(locale) : native.canFormat(locale)) return true;
+  if (native.inICU(locale)) native.noteGap(member, `Intl.${member}: unsupported locale "${locale}"`);
+  return false;
+}
+
+/** @param {string} member @param {unknown} locales */
+function requested(member, locales) {
+  const list = getCanonicalLocales(locales);
+  return (list.length > 1 && list.find((locale) => supports(member, locale))) || list.join(" ");
 }
 
 /** @param {unknown} locales @param {unknown} options @returns {Formatter} */
 function dateTimeFormat(locales, options, defaults = "constructor") {
-  const formatter = native.dateTimeFormat(getCanonicalLocales(locales).join(" "), options, defaults);
+  const formatter = native.dateTimeFormat(requested("DateTimeFormat", locales), options, defaults);
   return {
     format: (date = Date.now()) => formatter.format(date),
     formatToParts: (date = Date.now()) => formatter.formatToParts(date),
@@ -51,17 +79,17 @@ function dateTimeFormat(locales, options, defaults = "constructor") {
 }
 
 /** @param {unknown} locales @param {unknown} options */
-const numberFormat = (locales, options) => native.numberFormat(getCanonicalLocales(locales).join(" "), options);
+const numberFormat = (locales, options) => native.numberFormat(requested("NumberFormat", locales), options);
 
 /** @param {unknown} locales @param {unknown} options */
-const collator = (locales, options) => native.collator(getCanonicalLocales(locales).join(" "), options);
+const collator = (locales, options) => native.collator(requested("Collator", locales), options);
 
 /** @param {unknown} locales @param {unknown} options */
-const pluralRules = (locales, options) => native.pluralRules(getCanonicalLocales(locales).join(" "), options);
+const pluralRules = (locales, options) => native.pluralRules(requested("PluralRules", locales), options);
 
 /** @param {unknown} locales @param {unknown} options */
 function listFormat(locales, options) {
-  const { separator, resolvedOptions } = native.listFormat(getCanonicalLocales(locales).join(" "), options);
+  const { separator, resolvedOptions } = native.listFormat(requested("ListFormat", locales), options);
   /** @param {Iterable<unknown>} list @returns {Part[]} */
   const formatToParts = (list = []) => [...list].flatMap((value, i, { length }) => {
     if (typeof value !== "string") throw new TypeError("Intl.ListFormat can format only strings");
@@ -74,7 +102,7 @@ function listFormat(locales, options) {
 
 /** @param {unknown} locales @param {unknown} options @returns {Formatter} */
 function relativeTimeFormat(locales, options) {
-  const formatter = native.relativeTimeFormat(getCanonicalLocales(locales).join(" "), options);
+  const formatter = native.relativeTimeFormat(requested("RelativeTimeFormat", locales), options);
   const singular = (/** @type {unknown} */ unit) => `${unit}`.replace(/s$/, "");
   return {
     format: (offset, unit) => formatter.format(offset, singular(unit)),
@@ -91,11 +119,10 @@ const changeCase = (to, text, locales) => native[to](text, getCanonicalLocales(l
  * Defines a constructor that also works without `new`, as the standard requires.
  * @param {string} name
  * @param {(locales: unknown, options: unknown) => object} create
- * @param {(locale: string) => boolean} supports
  * @param {string | null} bound the method that can be passed as a callback
  * @param {string[]} methods
  */
-function service(name, create, supports, bound, methods) {
+function service(name, create, bound, methods) {
   /** @this {unknown} @param {unknown} locales @param {unknown} options @returns {object} */
   function Service(locales, options) {
     // goja leaks new.target into the functions that a constructor calls.
@@ -103,7 +130,9 @@ function service(name, create, supports, bound, methods) {
     return Object.create(target.prototype, { [state]: { value: create(locales, options) } });
   }
   Object.defineProperty(Service, "name", { value: name });
-  Service.supportedLocalesOf = (/** @type {unknown} */ locales) => getCanonicalLocales(locales).filter((locale) => supports(locale));
+  const claimsAll = name !== "Collator" && name !== "PluralRules" && looksComplete(name);
+  Service.supportedLocalesOf = (/** @type {unknown} */ locales) =>
+    getCanonicalLocales(locales).filter((locale) => (claimsAll ? native.inICU(locale) : supports(name, locale)));
   Object.defineProperty(Service.prototype, Symbol.toStringTag, { value: `Intl.${name}`, configurable: true });
   if (bound) Object.defineProperty(Service.prototype, bound, { get() { return this[state][bound]; }, configurable: true });
   for (const method of methods) {
@@ -117,23 +146,70 @@ function service(name, create, supports, bound, methods) {
 }
 
 const namespace = {
-  DateTimeFormat: service("DateTimeFormat", dateTimeFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
-  NumberFormat: service("NumberFormat", numberFormat, native.canFormat, "format", ["formatToParts", "resolvedOptions"]),
-  Collator: service("Collator", collator, native.canCollate, "compare", ["resolvedOptions"]),
-  PluralRules: service("PluralRules", pluralRules, native.canPluralize, null, ["select", "selectRange", "resolvedOptions"]),
-  ListFormat: service("ListFormat", listFormat, native.canFormat, null, ["format", "formatToParts", "resolvedOptions"]),
-  RelativeTimeFormat: service("RelativeTimeFormat", relativeTimeFormat, native.canFormat, null, ["format", "formatToParts", "resolvedOptions"]),
+  DateTimeFormat: service("DateTimeFormat", dateTimeFormat, "format", ["formatToParts", "resolvedOptions"]),
+  NumberFormat: service("NumberFormat", numberFormat, "format", ["formatToParts", "resolvedOptions"]),
+  Collator: service("Collator", collator, "compare", ["resolvedOptions"]),
+  PluralRules: service("PluralRules", pluralRules, null, ["select", "selectRange", "resolvedOptions"]),
+  ListFormat: service("ListFormat", listFormat, null, ["format", "formatToParts", "resolvedOptions"]),
+  RelativeTimeFormat: service("RelativeTimeFormat", relativeTimeFormat, null, ["format", "formatToParts", "resolvedOptions"]),
   getCanonicalLocales,
   [Symbol.toStringTag]: "Intl",
 };
 
-// A library that looks for one of these usually continues with rules for English.
-const missing = ["DisplayNames", "DurationFormat", "Locale", "Segmenter", "supportedValuesOf"];
-Object.setPrototypeOf(namespace, new Proxy({}, {
-  get(target, name, receiver) {
-    if (missing.includes(String(name))) native.warn(`Intl.${String(name)} is not defined; a script that does without it may return a wrong result`);
-    return Reflect.get(target, name, receiver);
-  },
-}));
+/** @param {string} member @param {string} path */
+const refusal = (member, path = member) => () => native.refuse(member, `Intl.${path} is not supported`);
 
-module.exports = { Intl: namespace, dateTimeFormat, numberFormat, collator, changeCase };
+/** @type {Record<string, string | undefined>} the methods and getters that refuse, by constructor */
+const refused = {
+  DateTimeFormat: "formatRange() formatRangeToParts()",
+  NumberFormat: "formatRange() formatRangeToParts()",
+  DisplayNames: "of() resolvedOptions()",
+  DurationFormat: "format() formatToParts() resolvedOptions()",
+  Segmenter: "segment() resolvedOptions()",
+  Locale: "maximize() minimize() getCalendars() getCollations() getHourCycles() getNumberingSystems() getTextInfo() " +
+    "getTimeZones() getWeekInfo() baseName calendar caseFirst collation firstDayOfWeek hourCycle language " +
+    "numberingSystem numeric region script variants",
+};
+
+/** @param {unknown} tag @param {unknown} options */
+function locale(tag, options) {
+  const [name] = getCanonicalLocales([tag]);
+  return { toString: options === undefined ? () => name : refusal("Locale", "Locale with options") };
+}
+
+/** @param {string} member */
+function standIn(member) {
+  if (member === "Locale") return service(member, locale, null, ["toString"]);
+  return refused[member] ? service(member, getCanonicalLocales, null, []) : refusal(member);
+}
+
+const missing = native.missing.split(" ");
+for (const member of missing.filter(looksComplete)) Reflect.set(namespace, member, standIn(member));
+for (const member of Object.keys(refused).filter((name) => name in namespace && !native.allowsFallbacks)) {
+  for (const entry of refused[member]?.split(" ") ?? []) {
+    const [name] = entry.split("(");
+    const refuse = refusal(member, `${member}.prototype.${name}`);
+    const property = name === entry ? { get: refuse } : { value: refuse, writable: true };
+    Object.defineProperty(Reflect.get(namespace, member).prototype, name, { ...property, configurable: true });
+  }
+}
+
+/** @param {string | symbol} name */
+function noteLookup(name) {
+  if (typeof name === "string" && !(name in namespace) && missing.includes(name)) {
+    native.noteGap(name, `Intl.${name} is not supported`);
+  }
+  return name;
+}
+
+const observed = new Proxy(namespace, {
+  get: (target, name) => Reflect.get(target, noteLookup(name)),
+  has: (target, name) => noteLookup(name) in target,
+  defineProperty(target, name, property) {
+    const replacement = property.get ?? property.value;
+    if (name && replacement && replacement !== Reflect.get(target, name)) native.notePolyfill(String(name));
+    return Reflect.defineProperty(target, name, property);
+  },
+});
+
+module.exports = { Intl: observed, dateTimeFormat, numberFormat, collator, changeCase };

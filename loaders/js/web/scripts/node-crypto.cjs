@@ -23,6 +23,7 @@ const native = require("native");
 const { Buffer } = require("./node-buffer.cjs");
 const { exported, asymmetricKey, secretKey, toBytes } = require("./node-keys.cjs");
 const { view, concat } = require("./bytes.cjs");
+const { gap } = require("./node-unsupported.cjs");
 const { crypto } = require("./crypto.cjs");
 
 const pkcs1Padding = 1, pssPadding = 6, saltOfDigest = -1, saltAuto = -2;
@@ -69,7 +70,7 @@ class Hash {
 /** @param {string | null | undefined} algorithm @param {unknown} key @returns {Scheme} */
 function schemeOf(algorithm, key) {
   const { padding = pkcs1Padding, saltLength = saltAuto, dsaEncoding = "der", context } = Object(key);
-  if (context?.byteLength > 0) throw new RangeError("node:crypto: the option context is not supported");
+  if (context?.byteLength > 0) throw gap(new RangeError("node:crypto: the option context is not supported"));
   if (padding !== pkcs1Padding && padding !== pssPadding) throw new RangeError(`node:crypto: the padding ${padding} is not supported`);
   if (dsaEncoding !== "der" && dsaEncoding !== "ieee-p1363") throw new TypeError(`node:crypto: unknown dsaEncoding ${dsaEncoding}`);
   const hash = algorithm ?? "";

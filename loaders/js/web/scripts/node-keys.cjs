@@ -16,7 +16,7 @@
 const native = require("native");
 const { Buffer } = require("./node-buffer.cjs");
 const { view, isBufferSource } = require("./bytes.cjs");
-const { unsupported } = require("./node-unsupported.cjs");
+const { gap, unsupported } = require("./node-unsupported.cjs");
 
 /** @type {Record<string, string>} */
 const curves = { "P-256": "prime256v1", "P-384": "secp384r1", "P-521": "secp521r1" };
@@ -30,6 +30,11 @@ function toBytes(data, encoding) {
 
 /** @param {object} jwk @returns {object} its key material */
 const withoutUsage = (jwk) => Object.fromEntries(Object.entries(jwk).filter(([name]) => !["alg", "use", "key_ops", "ext"].includes(name)));
+
+/** @param {unknown} key */
+function refuseCryptoKey(key) {
+  if (Object(key)[Symbol.toStringTag] === "CryptoKey") throw gap(new TypeError("node:crypto: use crypto.subtle for a CryptoKey"));
+}
 
 const internal = Symbol();
 /** @type {(key: KeyObject) => KeyState} */
@@ -83,11 +88,13 @@ function asymmetricKey(source) {
   if (key instanceof KeyObject && key.type !== "secret") return stateOf(key);
   if (format === "jwk") return native.parse(format, type, toBytes(JSON.stringify(withoutUsage(Object(key)))));
   if (typeof key === "string" || isBufferSource(key)) return native.parse(format, type, toBytes(key, encoding));
-  throw new TypeError("node:crypto: the key must be PEM text, bytes or an asymmetric KeyObject; use crypto.subtle for a CryptoKey");
+  refuseCryptoKey(key ?? source);
+  throw new TypeError("node:crypto: the key must be PEM text, bytes or an asymmetric KeyObject");
 }
 
 /** @param {unknown} source @param {string} [encoding] */
 function secretKey(source, encoding) {
+  refuseCryptoKey(source);
   return source instanceof KeyObject ? view(stateOf(source).secret, "node:crypto: a secret key") : toBytes(source, encoding);
 }
 
@@ -108,7 +115,7 @@ const exported = {
   createSecretKey(data, encoding) {
     const secret = Buffer.from(toBytes(data, encoding));
     // JWT libraries take a key that they cannot parse for an HMAC secret. With a public key, anyone could then sign.
-    if (secret.includes("-----BEGIN ")) throw new TypeError("crypto.createSecretKey: the secret is a key in PEM format");
+    if (secret.includes("-----BEGIN ")) throw gap(new TypeError("crypto.createSecretKey: the secret is a key in PEM format"));
     return new KeyObject(internal, { type: "secret", secret });
   },
 };

@@ -1,5 +1,23 @@
 // The errors of APIs that scripts can name but not use.
 
+/** @type {{noteGap(message: string): void}} */
+const native = require("native");
+
+/** workerd has no files, processes or terminals either, so a fallback from these modules is the right result. */
+const missingOnWorkerd = [
+  "child_process", "cluster", "dgram", "domain", "fs", "http2", "inspector", "readline", "repl", "sqlite",
+  "trace_events", "tty", "v8", "vm", "wasi", "worker_threads",
+];
+
+/**
+ * Returns an error for a feature that other engines have. The call fails even if the script catches it.
+ * @param {Error} error
+ */
+function gap(error) {
+  native.noteGap(error.message);
+  return error;
+}
+
 const noSockets = "a loader cannot open sockets, so use fetch";
 
 /** @type {Record<string, string | undefined>} by module */
@@ -18,11 +36,12 @@ const alternatives = {
  */
 function unsupported(name) {
   return function () {
-    const alternative = alternatives[name.replace(/[./].*/, "")];
+    const module = name.replace(/[./].*/, "");
+    const alternative = alternatives[module];
     const error = new Error(`${name} is not supported by cocache${alternative ? `; ${alternative}` : ""}`);
-    throw Object.assign(error, { code: "ERR_METHOD_NOT_IMPLEMENTED" });
+    throw Object.assign(missingOnWorkerd.includes(module) ? error : gap(error), { code: "ERR_METHOD_NOT_IMPLEMENTED" });
   };
 }
 
 // Some clients of HTTP APIs refuse to start without the class WebSocket.
-module.exports = { unsupported, WebSocket: unsupported("WebSocket") };
+module.exports = { gap, unsupported, WebSocket: unsupported("WebSocket") };

@@ -34,7 +34,9 @@ class Parser {
     /** @type {string[]} the remaining tokens, last first */
     this.tokens = (source.match(TOKEN) ?? []).reverse();
     const unsupported = this.tokens.find((token) => STRING_PROPERTY.test(token));
-    if (unsupported) throw invalid(`properties of strings such as ${unsupported} are not supported`);
+    if (unsupported) {
+      throw require("./node-unsupported.cjs").gap(invalid(`properties of strings such as ${unsupported} are not supported`));
+    }
   }
 
   next() {

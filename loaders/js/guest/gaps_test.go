@@ -1,0 +1,150 @@
+package guest_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// resultOf returns the value that a script loads, or its error.
+func resultOf(t *testing.T, source string) string {
+	t.Helper()
+	program, err := guest.Compile("a.js", []byte(source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := &guest.Script{Program: program, Codec: "string"}
+	out, err := script.Run(t.Context(), &cannedHost{}, guest.Call{Requests: []loader.Request{{Key: "k"}}})
+	if err != nil {
+		return err.Error()
+	}
+	return string(out[0].Result.Value)
+}
+
+// catching returns a script that loads the value of an expression, or "caught".
+func catching(expression string) string {
+	return `const node = __cocacheNodeModule
+		export async function load() { try { return String((` + expression + `)) } catch { return "caught" } }`
+}
+
+func expectRefusal(t *testing.T, source, name string) {
+	t.Helper()
+	if got := resultOf(t, source); !strings.Contains(got, name) || !strings.Contains(got, `"use fallbacks"`) {
+		t.Errorf("%s\ngot %q, want an error that names %s and the directive", source, got, name)
+	}
+}
+
+func expectResult(t *testing.T, source, want string) {
+	t.Helper()
+	if got := resultOf(t, source); got != want {
+		t.Errorf("%s\ngot %q, want %q", source, got, want)
+	}
+}
+
+func TestCaughtGapsFailTheCall(t *testing.T) {
+	for expression, name := range map[string]string{
+		`new Intl.NumberFormat("cs")`:                            `"cs"`,
+		`new Intl.ListFormat("xx")`:                              `"xx"`,
+		`new Intl.RelativeTimeFormat("en-u-nu-thai")`:            "numberingSystem",
+		`(1).toLocaleString("en", {notation: "compact"})`:        "compact",
+		`(1).toLocaleString("en", {style: "unit", unit: "day"})`: "unit",
+		`(1).toLocaleString("en", {roundingIncrement: 25})`:      "roundingIncrement",
+		`(10n ** 1000n).toLocaleString()`:                        "1000 digits",
+		`new Date().toLocaleString("en", {timeZone: "+05:30"})`:  "+05:30",
+		`Intl.DateTimeFormat("en", {dayPeriod: "long"})`:         "dayPeriod",
+		`Intl.DateTimeFormat("en", {fractionalSecondDigits: 1})`: "fractionalSecondDigits",
+		`"a".localeCompare("b", "en", {ignorePunctuation: 1})`:   "ignorePunctuation",
+		`new Intl.Locale("en").region`:                           "Intl.Locale",
+		`new Intl.PluralRules().selectRange(1, 2)`:               "selectRange",
+		`new Intl.PluralRules().select(2 ** 53)`:                 "MAX_SAFE_INTEGER",
+		`Intl.Collator(Array(101).fill("en"))`:                   "100 entries",
+		`new Intl.Segmenter().segment("a")`:                      "Intl.Segmenter",
+		`Intl.supportedValuesOf("unit")`:                         "Intl.supportedValuesOf",
+		`Intl.DateTimeFormat().formatRange(0, 1)`:                "formatRange",
+		`node("zlib").gzipSync("a")`:                             "zlib.gzipSync",
+		`node("crypto").createHash("ripemd160")`:                 "ripemd160",
+		`new RegExp("\\p{RGI_Emoji}", "v")`:                      "RGI_Emoji",
+
+		`await crypto.subtle.generateKey({name: "RSA-PSS", hash: "SHA-256", modulusLength: 2048,
+			publicExponent: Uint8Array.of(3)}, true, ["sign"])`: "publicExponent",
+	} {
+		expectRefusal(t, catching(expression), name)
+		expectResult(t, `"use fallbacks";`+catching(expression), "caught")
+	}
+}
+
+func TestGapsWithoutAnException(t *testing.T) {
+	for _, c := range []struct{ expression, name, fallback string }{
+		{`(1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
+		{`Intl.Collator.supportedLocalesOf(["ja", "en"])`, `"ja"`, "en"},
+		{`Intl.Segmenter ? new Intl.Segmenter().segment("a") : "split"`, "Intl.Segmenter", "split"},
+		{`globalThis.never && (Intl.Locale = 1), "Locale" in Intl`, "Intl.Locale", "false"},
+		{`Intl.Locale = Intl.Locale`, "Intl.Locale", "undefined"},
+		{`Intl.NumberFormat = class {}, (1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
+	} {
+		expectRefusal(t, catching(c.expression), c.name)
+		expectResult(t, `"use fallbacks";`+catching(c.expression), c.fallback)
+	}
+}
+
+func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
+	for _, expression := range []string{
+		`new Intl.NumberFormat("en_US")`,
+		`new Intl.NumberFormat("en", {notation: "tiny"})`,
+		`new Intl.NumberFormat("en", {style: "currency"})`,
+		`new Intl.DateTimeFormat("en", {timeZone: "Mars/Olympus"})`,
+		`new Intl.RelativeTimeFormat().format(1, "decade")`,
+		`new Intl.Locale("en_US")`,
+		`node("crypto").createHash("none")`,
+		`node("fs").readFileSync("a")`,
+		`node("child_process").execSync("a")`,
+	} {
+		expectResult(t, catching(expression), "caught")
+	}
+}
+
+func TestProbesAndPolyfillsAreNoGaps(t *testing.T) {
+	for expression, want := range map[string]string{
+		`typeof Intl.Segmenter === "function" && new Intl.Segmenter()`:      "[object Intl.Segmenter]",
+		`(1.5).toLocaleString(new Intl.Locale("DE"))`:                       "1,5",
+		`(1.5).toLocaleString(["tlh", "de", "cs"])`:                         "1,5",
+		`Intl.NumberFormat.supportedLocalesOf(["tlh", "cs"])`:               "cs",
+		`Intl.Locale ??= "own"`:                                             "own",
+		`Intl.Segmenter || (Intl["Segmenter"] = "own")`:                     "own",
+		`"Locale" in Intl || Object.assign(Intl, { Locale: "own" }).Locale`: "own",
+		`Intl.NumberFormat.prototype.formatRange = "own"`:                   "own",
+
+		`((intl) => intl.Locale ?? Object.defineProperty(intl, "Locale", { value: "own" }).Locale)(Intl)`: "own",
+		`(() => { try { Intl.NumberFormat("cs") } catch { return Intl.NumberFormat = "own" } })()`:        "own",
+	} {
+		expectResult(t, catching(expression), want)
+	}
+}
+
+func TestOnlyTheEntryPointAllowsFallbacks(t *testing.T) {
+	dir := t.TempDir()
+	for name, source := range map[string]string{
+		"allows.ts":  "/*! license */\n// why\n'use strict'\n'use fallbacks'\nimport 'node:os'\n" + catching(`Intl.NumberFormat("cs")`),
+		"imports.ts": `export { load } from "./allows.ts"`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(source), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, minify := range []bool{false, true} {
+		bundle := func(name string) string {
+			script, _, err := guest.Bundle(filepath.Join(dir, name), "bundle.js", minify)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return string(script)
+		}
+		expectResult(t, bundle("allows.ts"), "caught")
+		expectRefusal(t, bundle("imports.ts"), `"cs"`)
+	}
+	expectRefusal(t, "// 'use fallbacks'\n"+catching(`Intl.NumberFormat("cs")`), `"cs"`)
+}

@@ -1,0 +1,55 @@
+package web
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/loaders/js/internal/intl"
+)
+
+// gapHost is a Host that fails a call which has hit a gap: a feature that Node.js and workerd have and this
+// package lacks. member is the member of Intl that has the gap, or is empty.
+type gapHost interface {
+	NoteGap(member, message string)
+	NotePolyfill(member string)
+	AllowsFallbacks() bool
+}
+
+// ignoredGaps is the gapHost of a runtime that has no calls.
+type ignoredGaps struct{}
+
+func (ignoredGaps) NoteGap(_, _ string)   {}
+func (ignoredGaps) NotePolyfill(string)   {}
+func (ignoredGaps) AllowsFallbacks() bool { return true }
+
+func (r *Realm) gaps() gapHost {
+	if host, ok := r.host.(gapHost); ok {
+		return host
+	}
+	return ignoredGaps{}
+}
+
+func gapNatives(r *Realm) members {
+	return members{"noteGap": func(message string) { r.gaps().NoteGap("", message) }}
+}
+
+// polyfilledMembers returns the members of Intl that a script seems to assign or define. A wrong guess can
+// cause a refusal, but no wrong result.
+func polyfilledMembers(script string) (names []string) {
+	if !strings.Contains(script, "Intl") {
+		return nil
+	}
+	member := "(" + strings.Join(intl.Missing, "|") + `|[A-Z]\w+Format)`
+	for _, pattern := range []string{
+		`Intl(?:\.|\[")` + member + `["\]\s]*(?:\?\?|\|\|)?=[^=]`, // Intl.Locale ??= …
+		`Intl,\s*[{"]\s*` + member,                                // Object.assign(Intl, { Locale })
+		`"` + member + `",\s*\{`,                                  // defineProperty(intl, "Locale", { … })
+	} {
+		for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(script, -1) {
+			names = append(names, match[1])
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
