@@ -118,10 +118,9 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		LegalComments:    api.LegalCommentsInline, // at the end of the file, they would be listed by path
 		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify,
 		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: resolveNodeModules}, {Name: "aws-xml", Setup: usePortableXMLParser}},
-		Loader:  textFiles,
 	}
 	options.Plugins = append(options.Plugins,
-		api.Plugin{Name: "text-files", Setup: checkTextFiles},
+		api.Plugin{Name: "text-files", Setup: loadTextFiles},
 		api.Plugin{Name: "binary-files", Setup: loadBinaryFiles},
 		api.Plugin{Name: "style-sheets", Setup: loadStyleSheets},
 		api.Plugin{Name: "cloudflare", Setup: refuseCloudflareModules})

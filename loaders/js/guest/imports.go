@@ -17,19 +17,19 @@ import (
 )
 
 // textFiles are imported as strings, as by Wrangler's default rules.
-var textFiles = map[string]api.Loader{".txt": api.LoaderText, ".html": api.LoaderText, ".sql": api.LoaderText}
+var textFiles = map[string]bool{".txt": true, ".html": true, ".sql": true}
 
-// checkTextFiles rejects text in another encoding, which the bundler would garble.
-func checkTextFiles(b api.PluginBuild) {
+// loadTextFiles rejects text in another encoding, which the bundler would garble.
+func loadTextFiles(b api.PluginBuild) {
 	b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: "file"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
-		if kind, stated := a.With["type"]; stated && kind != "text" || !stated && textFiles[filepath.Ext(a.Path)] != api.LoaderText {
+		if kind, stated := a.With["type"]; stated && kind != "text" || !stated && !textFiles[filepath.Ext(a.Path)] {
 			return api.OnLoadResult{}, nil
 		}
 		data, err := os.ReadFile(a.Path)
 		if err == nil && !utf8.Valid(data) {
 			err = fmt.Errorf(`%s is not UTF-8; convert it, or import it with { type: "bytes" }`, filepath.Base(a.Path))
 		}
-		return api.OnLoadResult{}, err
+		return api.OnLoadResult{Contents: new(string(data)), Loader: api.LoaderText}, err
 	})
 }
 
