@@ -213,6 +213,9 @@ func (f *DateTimeFormat) resolveFields(r *reader, d dateFields) {
 // Format formats an instant.
 func (f *DateTimeFormat) Format(t time.Time) []Part {
 	t = t.In(f.zone)
+	if t.Unix() < 0 {
+		t = t.In(earlyZone(f.zone))
+	}
 	parts := slices.Clone(f.pattern)
 	for i, p := range parts {
 		if p.Type != "literal" {
@@ -224,7 +227,7 @@ func (f *DateTimeFormat) Format(t time.Time) []Part {
 
 func (f *DateTimeFormat) fieldText(field Part, t time.Time) string {
 	if field.Type == "timeZoneName" {
-		return f.data.zoneText(t, f.zoneStyle)
+		return f.data.zoneText(f.zone.String(), t, f.zoneStyle)
 	}
 	argument, _ := strconv.Atoi(field.Value) // generated, and a number for all other fields
 	var n int

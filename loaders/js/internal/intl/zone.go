@@ -36,13 +36,16 @@ func loadZone(name string) (*time.Location, error) {
 }
 
 // zoneText names the zone of t in a timeZoneName style. Without a name, it gives the offset.
-func (d *localeData) zoneText(t time.Time, style string) string {
+func (d *localeData) zoneText(zone string, t time.Time, style string) string {
 	_, offset := t.Zone()
 	var name zoneName
-	for _, n := range d.ZoneNames[t.Location().String()] {
+	for _, n := range d.ZoneNames[zone] {
 		if n.Offset == offset && (n.Year <= t.Year() || name.Year == 0) {
 			name = n
 		}
+	}
+	if t.Unix() < 0 {
+		name = d.earlyName(zone, t)
 	}
 	switch {
 	case style == "short" && name.Short != "":
