@@ -3,7 +3,6 @@ package webcrypto
 // This file reads and writes asymmetric keys in the formats of Node's crypto module.
 
 import (
-	"cmp"
 	"crypto/ecdh"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -13,6 +12,8 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 )
 
 // maxPEMBytes fits a key together with a chain of certificates.
@@ -49,12 +50,12 @@ func marshaler[K any](marshal func(K) ([]byte, error)) func(any) ([]byte, error)
 	}
 }
 
-// ParseKey reads an asymmetric key of any supported algorithm. format is pem, der or jwk. Only der needs a
-// keyType, such as spki.
+// ParseKey reads an asymmetric key of any supported algorithm. format is pem, der or jwk. der needs a keyType,
+// such as spki. For pem, the keyType "private" skips public keys.
 func ParseKey(format, keyType string, data []byte) (*Key, error) {
 	switch format {
 	case "pem":
-		return parsePEM(data)
+		return parsePEM(data, keyType == "private")
 	case "jwk":
 		return parseAnyJWK(data)
 	case "der":
@@ -72,29 +73,42 @@ func ParseKey(format, keyType string, data []byte) (*Key, error) {
 	return nil, fmt.Errorf("%.40q is not a key format; use pem, der or jwk", format)
 }
 
-// parsePEM returns the first key, or else the key of the first certificate.
-func parsePEM(text []byte) (*Key, error) {
+// parsePEM chooses among several keys as Node does.
+func parsePEM(text []byte, private bool) (*Key, error) {
 	if len(text) > maxPEMBytes {
 		return nil, fmt.Errorf("the PEM text has %d bytes; the limit is %d", len(text), maxPEMBytes)
 	}
-	var certificate *pem.Block
+	var blocks []*pem.Block
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "" {
-			return nil, gap(`encrypted keys are not supported; decrypt the key with "openssl pkey"`)
-		}
-		if block.Type == "CERTIFICATE" {
-			certificate = cmp.Or(certificate, block)
-		}
-		for _, t := range derTypes {
-			if t.label == block.Type {
-				return parseDER(t.parse, block.Bytes)
-			}
+		blocks = append(blocks, block)
+	}
+	for _, label := range []string{"PUBLIC KEY", "RSA PUBLIC KEY", "CERTIFICATE"} {
+		if i := slices.IndexFunc(blocks, func(b *pem.Block) bool { return b.Type == label }); i >= 0 && !private {
+			return parseBlock(blocks[i])
 		}
 	}
-	if certificate == nil {
-		return nil, errors.New("the text has no key or certificate in PEM format")
+	if i := slices.IndexFunc(blocks, func(b *pem.Block) bool { return strings.HasSuffix(b.Type, "PRIVATE KEY") }); i >= 0 {
+		return parseBlock(blocks[i])
 	}
-	parsed, err := x509.ParseCertificate(certificate.Bytes)
+	if private {
+		return nil, errors.New("the text has no private key in PEM format")
+	}
+	return nil, errors.New("the text has no key or certificate in PEM format")
+}
+
+func parseBlock(block *pem.Block) (*Key, error) {
+	if block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "" {
+		return nil, gap(`encrypted keys are not supported; decrypt the key with "openssl pkey"`)
+	}
+	for _, t := range derTypes {
+		if t.label == block.Type {
+			return parseDER(t.parse, block.Bytes)
+		}
+	}
+	if block.Type != "CERTIFICATE" {
+		return nil, fmt.Errorf("the PEM type %.40q is not supported", block.Type)
+	}
+	parsed, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
 		return nil, err
 	}

@@ -65,6 +65,8 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 		`new Intl.Segmenter().segment("a")`:                      "Intl.Segmenter",
 		`Intl.supportedValuesOf("unit")`:                         "Intl.supportedValuesOf",
 		`Intl.DateTimeFormat().formatRange(0, 1)`:                "formatRange",
+		`node("util").inspect([new Map().keys()])`:               "util.inspect of Map Iterator",
+		`node("util").format("%o", new Headers())`:               "util.inspect of Headers",
 		`node("zlib").gzipSync("a")`:                             "zlib.gzipSync",
 		`node("crypto").createHash("ripemd160")`:                 "ripemd160",
 		`new RegExp("\\p{RGI_Emoji}", "v")`:                      "RGI_Emoji",

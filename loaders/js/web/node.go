@@ -34,7 +34,8 @@ func nodeParts() []part {
 		{name: "node-buffer", globals: []string{"Buffer"}, natives: bufferNatives},
 		{name: "node-crypto", natives: nodeCryptoNatives},
 		{name: "node-keys", natives: nodeKeyNatives},
-		{name: "node-util", natives: cloneNatives},
+		{name: "node-util", natives: nodeUtilNatives},
+		{name: "node-arguments"},
 		{name: "node-assert"},
 		{name: "node-decoder"},
 		{name: "node-events"},
@@ -72,6 +73,27 @@ func nodeModuleNatives(r *Realm) members {
 		"isBuiltin": IsNodeModule,
 		"exportsOf": func(module string) goja.Value {
 			return r.parseJSON(goja.FunctionCall{Arguments: []goja.Value{r.rt.ToValue(string(nodeExports()[module]))}})
+		},
+	}
+}
+
+func nodeUtilNatives(r *Realm) members {
+	return members{
+		"isWebClass": func(name string) bool { return r.platform.byGlobal[name] != "" },
+		"classOf":    func(o *goja.Object) string { return o.ClassName() },
+		"proxyDetails": func(c goja.FunctionCall) goja.Value {
+			proxy, ok := exported[goja.Proxy](c.Argument(0))
+			if !ok {
+				return goja.Undefined()
+			}
+			return r.rt.NewArray(proxy.Target(), proxy.Handler())
+		},
+		"promiseDetails": func(c goja.FunctionCall) goja.Value {
+			promise, ok := exported[*goja.Promise](c.Argument(0))
+			if !ok {
+				return goja.Undefined()
+			}
+			return r.rt.NewArray(int(promise.State()), promise.Result())
 		},
 	}
 }

@@ -57,6 +57,14 @@ var platformImports = map[string]string{
 	"string_decoder/":  `require("./node-decoder.cjs")`,
 }
 
+const (
+	internals      = `require("./node-util.cjs").internals`
+	builtInClasses = "Object Function Array Number Boolean String Symbol Date Promise RegExp Error AggregateError " +
+		"EvalError RangeError ReferenceError SyntaxError TypeError URIError ArrayBuffer Uint8Array Int8Array " +
+		"Uint16Array Int16Array Uint32Array Int32Array BigUint64Array BigInt64Array Uint8ClampedArray Float32Array " +
+		"Float64Array DataView Map BigInt Set Iterator WeakMap WeakSet FinalizationRegistry WeakRef"
+)
+
 // corrections are replacements in the libraries' sources, by file name. $& stands for the replaced text.
 // The engine has neither Atomics nor the prototypes of async generators.
 var corrections = map[string][][2]string{
@@ -65,10 +73,19 @@ var corrections = map[string][][2]string{
 		{"Array.prototype.push(listeners, ", "listeners.push("},
 		{"Array.prototype.unshift(args, ", "args.unshift("},
 		{"function checkListener(listener) {", `$& if (typeof listener !== "function") throw new TypeError("a listener must be a function");`},
+		{"setMaxListeners(n) {", `$& require("./node-arguments.cjs").checkValue(typeof n === "number" && n >= 0, "n");`},
 		{"const AbortError = Error;", `class AbortError extends Error { name = "AbortError"; code = "ABORT_ERR" }`},
 	},
 	"internal/buffer/buffer.mjs": {
 		{`import * as ieee754 from "./ieee754.mjs";`, `const ieee754 = require("./node-floats.cjs");`}, // it rounds ties wrongly
+		{"function assertSize(size) {", `const { checkInteger } = require("./node-arguments.cjs"); $&`},
+		{"(size < 0)", "(!(size >= 0))"},
+		{"if (!noAssert) {", "{"},
+		{"offset = offset >>> 0;", `if (offset !== offset >>> 0) offset = offset === undefined ? 0 : checkInteger(offset, "offset");`},
+		{"offset, byteLength, noAssert) {", `$& checkInteger(offset, "offset"); checkInteger(byteLength, "byteLength", 1, 6);`},
+		{"function concat(list, length) {", `$& if (length !== undefined && list.length > 0) checkInteger(length, "length");`},
+		{"function compare(target, start, end, thisStart, thisEnd) {",
+			`$& for (const n of [start, end, thisStart, thisEnd]) if (n !== undefined) checkInteger(n, "position");`},
 	},
 	"node/url.mjs": {
 		{"class Url {", "class Url { protocol; slashes; auth; host; port; hostname; hash; search; query; pathname; path;"}, // Node's order
@@ -76,6 +93,16 @@ var corrections = map[string][][2]string{
 	"dist/inspect.js": {
 		{"Reflect.getPrototypeOf(Reflect.getPrototypeOf(async function*(){}).prototype)", "{}"},
 		{`["Atomics",`, "["},
+		{"getPromiseDetails:()=>[g,void 0]",
+			"getPromiseDetails(t){const [state,result]=" + internals + ".promiseDetails(t);return [[g,null,h][state],result]}"},
+		{"getProxyDetails:y.getProxyDetails",
+			"getProxyDetails(t,both=true){const details=" + internals + ".proxyDetails(t);return both?details:details?.[0]}"},
+		{"previewEntries:t=>[[],!1]", "previewEntries:" + internals + ".previewEntries"},
+		{"isBigIntObject:E}", "isBigIntObject:E,isExternal:()=>false,..." + internals + ".types}"},
+		{"if(t.seen.includes(e))", internals + ".refuseOpaque(e);$&"},
+		{"isStackOverflowError:function(t){", "$&return false;"}, // it would cause one, which no script can catch
+		// The global object has only the properties that the script has used.
+		{"new Mt(f(yt(ve),", `new Mt(f("` + builtInClasses + `".split(" "),`},
 	},
 }
 

@@ -5,6 +5,7 @@
 
 /** @type {{stores(): Stores, setStores(stores: Stores): void}} */
 const native = require("native");
+const { checkType } = require("./node-arguments.cjs");
 
 /** @param {Stores} stores @param {Callback} callback @param {unknown} self @param {unknown[]} args */
 function runWith(stores, callback, self, args) {
@@ -35,6 +36,7 @@ class AsyncResource {
 
   /** @param {Callback} callback @param {unknown} [self] */
   bind(callback, self) {
+    checkType(callback, "fn", "function");
     const run = this.runInAsyncScope.bind(this);
     /** @type {Callback} */
     const bound = function (...args) { return run(callback, self ?? this, ...args); };
@@ -51,7 +53,10 @@ class AsyncLocalStorage {
   #options;
 
   /** @param {{defaultValue?: unknown, name?: string}} options */
-  constructor(options = {}) { this.#options = { ...options }; }
+  constructor(options = {}) {
+    checkType(options, "options", "object");
+    this.#options = { ...options };
+  }
 
   /** @param {Callback} callback */
   static bind(callback) { return AsyncResource.bind(callback); }

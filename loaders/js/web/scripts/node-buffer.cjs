@@ -10,9 +10,10 @@
  * }}
  */
 const native = require("native");
+const { checkInteger, checkType, checkValue } = require("./node-arguments.cjs");
 const { Buffer } = require("./node-buffer.gen.js");
 
-const { from } = Buffer;
+const { alloc, from } = Buffer;
 const { copy, equals, fill } = Buffer.prototype;
 
 /** @type {Record<string, string | undefined>} */
@@ -48,7 +49,7 @@ const clamp = (value, limit) => Math.min(Math.max(Math.trunc(Number(value)) || 0
  * @returns {number}
  */
 function search(bytes, backwards, value, offset, encoding) {
-  if (typeof offset === "string") return search(bytes, backwards, value, undefined, offset);
+  if (typeof offset === "string") return search(bytes, backwards, value, undefined, typeof value === "string" ? canonicalEncoding(offset) : offset);
   const wanted = typeof value === "string" ? encode(value, encoding) : typeof value === "number" ? Uint8Array.of(value) : value;
   if (!(wanted instanceof Uint8Array)) throw new TypeError("the value to search for must be a string, a number or a Uint8Array");
   let start = Math.trunc(Number(offset));
@@ -67,6 +68,12 @@ function search(bytes, backwards, value, offset, encoding) {
 }
 
 Object.assign(Buffer, {
+  /** @param {number} size @param {unknown} [value] @param {unknown} [encoding] */
+  alloc(size, value, encoding) {
+    const buffer = alloc(size);
+    return value === undefined || size === 0 ? buffer : Reflect.apply(buffer.fill, buffer, [value, 0, buffer.length, encoding]);
+  },
+
   /** @param {unknown} name */
   isEncoding: (name) => typeof name === "string" && name.toLowerCase() in encodings,
 
@@ -96,6 +103,7 @@ const methods = {
 
   /** @param {string} text @param {(number | string | undefined)[]} rest an offset, a length and an encoding, each optional */
   write(text, ...rest) {
+    if (rest[2]) checkType(rest[2], "encoding", "string");
     const encoding = canonicalEncoding(rest.find((argument) => typeof argument === "string") || undefined);
     const [offset = 0, length = this.length] = rest.filter((argument) => typeof argument !== "string");
     if (![offset, length].every((n) => Number.isInteger(n) && n >= 0 && n <= this.length)) {
@@ -116,14 +124,25 @@ const methods = {
   /** @param {string | number | Uint8Array} value @param {unknown} [offset] @param {unknown} [encoding] */
   lastIndexOf(value, offset, encoding) { return search(this, true, value, offset, encoding); },
 
-  /** @param {Uint8Array} value @param {number[]} rest */
-  fill(value, ...rest) { return Reflect.apply(fill, this, [asBuffer(value), ...rest]); },
+  /** @param {Uint8Array} value @param {unknown[]} rest an offset, an end and an encoding, each optional */
+  fill(value, ...rest) {
+    const isText = typeof value === "string";
+    for (const n of rest.slice(0, 2)) if (n !== undefined && !(isText && typeof n === "string")) checkInteger(n, "position");
+    return Reflect.apply(fill, this, [asBuffer(value), rest[0], rest[1], rest[2] === "" ? undefined : rest[2] ?? undefined]);
+  },
 
   /** @param {Uint8Array} other */
-  equals(other) { return equals.call(this, asBuffer(other)); },
+  equals(other) {
+    checkValue(other instanceof Uint8Array, "otherBuffer");
+    return equals.call(this, asBuffer(other));
+  },
 
-  /** @param {Uint8Array} target @param {number[]} positions */
-  copy(target, ...positions) { return copy.call(this, asBuffer(target), ...positions); },
+  /** @param {Uint8Array} target @param {number} [end] */
+  copy(target, targetStart = 0, start = 0, end) {
+    const positions = [targetStart, start, end === undefined ? this.length : end].map((n) => Math.floor(n) || 0);
+    checkInteger(positions[1], "sourceStart", 0, this.length);
+    return copy.call(this, asBuffer(target), ...positions);
+  },
 };
 Object.assign(Buffer.prototype, methods, { toLocaleString: methods.toString });
 

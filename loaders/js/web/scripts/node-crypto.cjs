@@ -20,6 +20,7 @@
  * }}
  */
 const native = require("native");
+const { checkType, checkValue } = require("./node-arguments.cjs");
 const { Buffer } = require("./node-buffer.cjs");
 const { exported, asymmetricKey, secretKey, toBytes } = require("./node-keys.cjs");
 const { view, concat } = require("./bytes.cjs");
@@ -36,6 +37,7 @@ const output = (data, encoding) => Buffer.isEncoding(encoding) ? Buffer.from(dat
  * @param {Callback | undefined} callback @param {() => unknown} compute
  */
 function deliver(callback, compute) {
+  if (callback !== undefined) checkType(callback, "callback", "function");
   const result = compute();
   return callback ? void require("./scope.cjs").queueMicrotask(() => callback(null, result)) : result;
 }
@@ -53,6 +55,7 @@ class Hash {
 
   /** @param {unknown} data @param {string} [encoding] */
   update(data, encoding) {
+    checkValue(!(data instanceof ArrayBuffer), "data");
     native.update(this.#open(), toBytes(data, encoding));
     return this;
   }
@@ -83,7 +86,7 @@ function schemeOf(algorithm, key) {
 }
 
 /** @param {string | null} algorithm @param {unknown} data @param {unknown} key */
-const sign = (algorithm, data, key) => native.sign(asymmetricKey(key).handle, schemeOf(algorithm, key), toBytes(data));
+const sign = (algorithm, data, key) => native.sign(asymmetricKey(key, "private").handle, schemeOf(algorithm, key), toBytes(data));
 
 /** @param {string | null} algorithm @param {unknown} data @param {unknown} key @param {unknown} signature */
 function verify(algorithm, data, key, signature) {
@@ -123,6 +126,8 @@ class Signature {
 
 /** @param {ArrayBuffer | ArrayBufferView} target @param {number} offset @param {number} [size] both in elements */
 function randomFillSync(target, offset = 0, size) {
+  checkType(offset, "offset", "number");
+  if (size !== undefined) checkType(size, "size", "number");
   const bytes = view(target, "crypto.randomFillSync"), unit = Object(target).BYTES_PER_ELEMENT ?? 1;
   const end = size === undefined ? bytes.length : (offset + size) * unit;
   if (!(offset >= 0 && offset * unit <= end && end <= bytes.length)) throw new RangeError("crypto.randomFillSync: the range is outside the buffer");
@@ -148,19 +153,32 @@ module.exports = {
   webcrypto: crypto,
   get subtle() { return crypto.subtle; },
   getHashes: native.hashes,
-  createHash: (/** @type {string} */ algorithm) => new Hash(native.newHash(algorithm)),
   createSign: (/** @type {string} */ algorithm) => new Signature(algorithm),
   createVerify: (/** @type {string} */ algorithm) => new Signature(algorithm),
-  randomUUID: () => crypto.randomUUID(),
   getRandomValues: (/** @type {unknown} */ array) => crypto.getRandomValues(array),
   randomFillSync,
+
+  randomUUID(options = {}) {
+    checkType(options, "options", "object");
+    return crypto.randomUUID();
+  },
+
+  /** @param {string} algorithm @param {{outputLength?: number}} [options] */
+  createHash(algorithm, options) {
+    const state = native.newHash(algorithm);
+    checkValue(options?.outputLength === undefined || options.outputLength === native.digest(state).byteLength, "outputLength");
+    return new Hash(state);
+  },
 
   /** @param {string} algorithm @param {unknown} key @param {{encoding?: string}} [options] */
   createHmac: (algorithm, key, options) => new Hash(native.newHMAC(algorithm, secretKey(key, options?.encoding))),
 
   /** @param {string} algorithm @param {unknown} data @param {string | {outputEncoding?: string}} encoding */
   hash(algorithm, data, encoding = "hex") {
-    return new Hash(native.newHash(algorithm)).update(data).digest(typeof encoding === "string" ? encoding : encoding.outputEncoding ?? "hex");
+    if (typeof encoding !== "string") checkType(encoding, "options", "object");
+    const name = (typeof encoding === "string" ? encoding : encoding.outputEncoding ?? "hex") || "utf8";
+    checkValue(name === "buffer" || Buffer.isEncoding(name), "outputEncoding");
+    return new Hash(native.newHash(algorithm)).update(data).digest(name);
   },
 
   /** @param {string | null} algorithm @param {unknown} data @param {unknown} key @param {Callback} [callback] */

@@ -19,7 +19,7 @@ function incomplete(bytes, encoding) {
 
 /** @constructor @param {string | null} [encoding] */
 function StringDecoder(encoding) {
-  this.encoding = canonicalEncoding(encoding || undefined);
+  this.encoding = canonicalEncoding(encoding === "" ? undefined : encoding ?? undefined);
   this.pending = Buffer.alloc(0);
 }
 

@@ -14,6 +14,7 @@
  * }}
  */
 const native = require("native");
+const { checkValue } = require("./node-arguments.cjs");
 const { Buffer } = require("./node-buffer.cjs");
 const { view, isBufferSource } = require("./bytes.cjs");
 const { gap, unsupported } = require("./node-unsupported.cjs");
@@ -70,6 +71,7 @@ class KeyObject {
   /** @param {KeyOptions} options */
   export({ format, type, cipher, passphrase } = {}) {
     const { secret, handle } = this.#state;
+    checkValue(!secret || [undefined, "buffer", "jwk"].includes(format), "format");
     if (secret) return format === "jwk" ? { kty: "oct", k: Buffer.from(secret).toString("base64url") } : Buffer.from(secret);
     if (cipher || passphrase) unsupported("encryption in KeyObject.export")();
     const data = Buffer.from(native.marshal(handle, `${format}`, `${type}`));
@@ -79,15 +81,16 @@ class KeyObject {
 
 /**
  * @param {unknown} source a KeyObject, PEM text, or options with a key
+ * @param {"public" | "private"} wanted selects among the keys of PEM text
  * @returns {KeyState}
  */
-function asymmetricKey(source) {
+function asymmetricKey(source, wanted = "public") {
   const isBare = typeof source === "string" || isBufferSource(source) || source instanceof KeyObject;
   /** @type {KeyOptions} */
   const { key, format = "pem", type = "", encoding } = isBare ? { key: source } : Object(source);
   if (key instanceof KeyObject && key.type !== "secret") return stateOf(key);
   if (format === "jwk") return native.parse(format, type, toBytes(JSON.stringify(withoutUsage(Object(key)))));
-  if (typeof key === "string" || isBufferSource(key)) return native.parse(format, type, toBytes(key, encoding));
+  if (typeof key === "string" || isBufferSource(key)) return native.parse(format, format === "pem" ? wanted : type, toBytes(key, encoding));
   refuseCryptoKey(key ?? source);
   throw new TypeError("node:crypto: the key must be PEM text, bytes or an asymmetric KeyObject");
 }
@@ -106,7 +109,7 @@ const exported = {
 
   /** @param {unknown} source */
   createPrivateKey(source) {
-    const state = asymmetricKey(source);
+    const state = asymmetricKey(source, "private");
     if (state.type !== "private") throw new TypeError("crypto.createPrivateKey: the key is a public key");
     return new KeyObject(internal, state);
   },

@@ -5,6 +5,7 @@ const native = require("native");
 
 /** @param {[number, number]} [since] */
 function hrtime(since = [0, 0]) {
+  require("./node-arguments.cjs").checkValue(Array.isArray(since) && since.length === 2, "time");
   const nanoseconds = Math.round((performance.now() - since[0] * 1e3) * 1e6) - since[1];
   return [Math.floor(nanoseconds / 1e9), nanoseconds % 1e9];
 }

@@ -2,25 +2,81 @@
 
 /** @typedef {(this: unknown, ...args: unknown[]) => unknown} Callable */
 
-/** @type {{isProxy(value: unknown): boolean}} */
+/**
+ * @type {{
+ *   isWebClass(name: string): boolean,
+ *   classOf(object: unknown): string,
+ *   proxyDetails(value: unknown): [target: object, handler: object] | undefined,
+ *   promiseDetails(value: unknown): [state: number, result: unknown] | undefined,
+ * }}
+ */
 const native = require("native");
+const { checkType } = require("./node-arguments.cjs");
+const { unsupported } = require("./node-unsupported.cjs");
+
+/**
+ * Tests for a class by using one of its methods or getters. instanceof would accept a borrowed prototype.
+ * @param {string} name @param {string} member
+ */
+const hasBrand = (name, member) => (/** @type {unknown} */ value) => {
+  if (typeof value !== "object") return false;
+  try {
+    const found = Reflect.get(Reflect.get(globalThis, name).prototype, member, value);
+    if (typeof found === "function") found.call(value);
+    return true;
+  } catch {
+    return false;
+  }
+};
+
+/** @param {string} name */
+const hasClass = (name) => (/** @type {unknown} */ value) =>
+  Object(value) === value && !types.isProxy(value) && native.classOf(value) === name;
+
+/** @param {unknown} value */
+const typedArrayName = (value) => ArrayBuffer.isView(value) && Reflect.get(Uint8Array.prototype, Symbol.toStringTag, value);
+
+const boxes = ["Number", "String", "Boolean", "BigInt", "Symbol"];
 
 /** @type {Record<string, (value: unknown) => boolean>} */
 const types = {
-  isProxy: (value) => Object(value) === value && native.isProxy(value),
-  isNativeError: (value) => value instanceof Error,
+  isProxy: (value) => Boolean(native.proxyDetails(value)),
+  isPromise: (value) => Boolean(native.promiseDetails(value)),
+  isNativeError: hasClass("Error"),
+  isDate: hasClass("Date"),
+  isRegExp: hasClass("RegExp"),
   isArrayBufferView: ArrayBuffer.isView,
-  isTypedArray: (value) => ArrayBuffer.isView(value) && !(value instanceof DataView),
-  isAnyArrayBuffer: (value) => value instanceof ArrayBuffer,
+  isTypedArray: (value) => Boolean(typedArrayName(value)),
+  isDataView: hasBrand("DataView", "buffer"),
+  isArrayBuffer: hasBrand("ArrayBuffer", "byteLength"),
+  isAnyArrayBuffer: (value) => types.isArrayBuffer(value),
   isSharedArrayBuffer: () => false,
-  isBoxedPrimitive: (value) => [Number, String, Boolean, BigInt, Symbol].some((type) => value instanceof type),
+  isCryptoKey: hasBrand("CryptoKey", "type"),
+  isBoxedPrimitive: (value) => boxes.some((name) => types[`is${name}Object`](value)),
 };
-const classes = `Date RegExp Promise Map Set WeakMap WeakSet ArrayBuffer DataView Uint8Array Uint8ClampedArray Uint16Array Uint32Array
-  Int8Array Int16Array Int32Array Float32Array Float64Array BigInt64Array BigUint64Array CryptoKey`;
-for (const name of classes.split(/\s+/)) types[`is${name}`] = (value) => value instanceof Reflect.get(globalThis, name);
-for (const name of ["Number", "String", "Boolean", "BigInt", "Symbol"]) {
-  types[`is${name}Object`] = (value) => value instanceof Reflect.get(globalThis, name);
+for (const name of boxes) types[`is${name}Object`] = hasBrand(name, "valueOf");
+for (const name of ["Map", "Set", "WeakMap", "WeakSet"]) types[`is${name}`] = hasBrand(name, "has");
+for (const name of "Uint8 Uint8Clamped Uint16 Uint32 Int8 Int16 Int32 Float32 Float64 BigInt64 BigUint64".split(" ")) {
+  types[`is${name}Array`] = (value) => typedArrayName(value) === `${name}Array`;
 }
+
+/** What the library behind util.inspect would ask of V8. */
+const internals = {
+  ...native,
+  types,
+  previewEntries: unsupported("util.inspect of a weak collection's entries"),
+
+  /** The library cannot see the state of iterators and web classes. @param {object} value */
+  refuseOpaque(value) {
+    if (value instanceof Error) return;
+    for (let prototype = Reflect.getPrototypeOf(value); prototype; prototype = Reflect.getPrototypeOf(prototype)) {
+      if (!Object.hasOwn(prototype, Symbol.toStringTag)) continue;
+      const name = [Object(value)[Symbol.toStringTag], prototype.constructor?.name].map(String)
+        .find((name) => native.isWebClass(name) || /Iterator|Generator$|^KeyObject$/.test(name));
+      if (name) unsupported(`util.inspect of ${name}`)();
+    }
+  },
+};
 
 const customPromisify = Symbol.for("nodejs.util.promisify.custom");
 
@@ -51,8 +107,13 @@ const util = {
   ...require("./encoding.cjs"),
   isArray: Array.isArray,
   _extend: Object.assign,
-  deprecate: (/** @type {Callable} */ original) => original, // as with --no-deprecation
   debuglog: () => Object.assign(() => undefined, { enabled: false }), // as without NODE_DEBUG
+
+  /** It does not warn, as with --no-deprecation. @param {Callable} original */
+  deprecate(original) {
+    checkType(original, "fn", "function");
+    return original;
+  },
 
   /** @param {{prototype: object}} child @param {{prototype: object}} parent */
   inherits(child, parent) {
@@ -67,7 +128,10 @@ function path() {
   Reflect.deleteProperty(library, "win32"); // it is null
   return Object.assign(library, {
     /** @param {{ext?: string}} parts */
-    format: (parts) => format({ ...parts, ext: parts.ext && !parts.ext.startsWith(".") ? `.${parts.ext}` : parts.ext }),
+    format(parts) {
+      checkType(parts, "pathObject", "object");
+      return format({ ...parts, ext: parts.ext && !parts.ext.startsWith(".") ? `.${parts.ext}` : parts.ext });
+    },
   });
 }
 
@@ -75,9 +139,11 @@ function url() {
   const { Url, parse, resolve, resolveObject, format, fileURLToPath } = require("./node-url.gen.js");
   const { URL, URLSearchParams } = require("./url.cjs");
   /** @param {unknown} value @param {{auth?: boolean, fragment?: boolean, search?: boolean, unicode?: boolean}} options */
-  function formatAny(value, { auth = true, fragment = true, search = true, unicode = false } = {}) {
+  function formatAny(value, options) {
     if (!(value instanceof URL)) return format(value);
-    if (unicode) require("./node-unsupported.cjs").unsupported("the option unicode of url.format")();
+    if (options) checkType(options, "options", "object");
+    const { auth = true, fragment = true, search = true, unicode = false } = options || {};
+    if (unicode) unsupported("the option unicode of url.format")();
     const copy = new URL(value.href);
     if (!auth) copy.username = copy.password = "";
     if (!fragment) copy.hash = "";
@@ -87,4 +153,4 @@ function url() {
   return { URL, URLSearchParams, Url, parse, resolve, resolveObject, format: formatAny, fileURLToPath };
 }
 
-module.exports = { util, types, path, url };
+module.exports = { util, types, internals, path, url };

@@ -47,6 +47,12 @@ export const load = suiteAsJSON({
     const signature = crypto.createSign("RSA-SHA384").update("da").update(Buffer.from("ta")).sign(key, "base64")
     return [signature, crypto.createVerify("sha384").update(data).verify(key, signature, "base64")]
   },
+  "two keys in one PEM text": () => {
+    const texts = eachKey((key) => [[key, "pkcs8"], [key, "pkcs1"], [crypto.createPublicKey(key), "spki"], [crypto.createPublicKey(key), "pkcs1"]])
+      .flat().filter(([key, type]) => type !== "pkcs1" || key.asymmetricKeyType === "rsa").map(([key, type]) => key.export({ type, format: "pem" }))
+    return texts.flatMap((first) => texts.map((second) =>
+      attempts(...[crypto.createPublicKey, crypto.createPrivateKey].map((parse) => () => parse(first + second).asymmetricKeyType))))
+  },
   random: async () => [
     crypto.randomBytes(70000).length, crypto.randomBytes(16).equals(crypto.randomBytes(16)), crypto.randomUUID().length,
     [...new Set(Array.from({ length: 200 }, () => crypto.randomInt(-1, 2)))].sort(), crypto.randomFillSync(new Uint32Array(3), 1, 1)[2],

@@ -45,6 +45,21 @@ export const load = suite({
   "util.types": () => [1, "a", null, Object(1), Object(1n), new Date(0), /x/, new Map(), new Error("e"), Buffer.alloc(1), new DataView(new ArrayBuffer(1)), {}]
     .map((value) => ["isNumberObject", "isBigIntObject", "isBoxedPrimitive", "isDate", "isRegExp", "isMap", "isNativeError", "isUint8Array",
       "isTypedArray", "isArrayBufferView", "isProxy", "isPromise"].filter((name) => util.types[name](value)).join()),
+  "util.inspect of internal state": () => {
+    const rejected = Promise.reject(3)
+    rejected.catch(String)
+    const values = [Promise.resolve({ a: 1 }), rejected, new Promise(String), new Proxy({ a: 1 }, {}), Object.freeze(Object.create(null))]
+    return [...values.map((value) => util.inspect(value)), util.format("%s %s", new URL("https://a.test"), new Date(0))]
+  },
+  "borrowed prototypes": () => {
+    const names = "Date RegExp Promise Map Set WeakMap ArrayBuffer DataView Uint8Array TypedArray BoxedPrimitive NativeError".split(" ")
+    const kinds = (value) => names.filter((name) => util.types[`is${name}`](value)).join()
+    return [new Date(0), /x/, Promise.resolve(), new Map(), new Set(), new WeakMap(), new ArrayBuffer(1), new DataView(new ArrayBuffer(1)),
+      Uint8Array.of(1), Object(1), new Error("e")].map((value) => {
+      const borrowed = Object.create(Object.getPrototypeOf(value))
+      return [kinds(value), kinds(borrowed), util.inspect(borrowed), kinds(new Proxy(value, {})), kinds(Object.setPrototypeOf(value, null))]
+    })
+  },
   "util.inherits and promisify": async () => {
     function Child() { EventEmitter.call(this) }
     Child.prototype.early = 1
