@@ -1,0 +1,15 @@
+//case:ci
+//case:key /en
+//case:key /de
+//case:refused unsupported value "compact" for option notation
+
+import i18next from "i18next"
+
+export default {
+  async fetch(request) {
+    const lng = new URL(request.url).pathname.slice(1)
+    const translation = { views: "{{n, number(notation: compact)}}" }
+    const t = await i18next.createInstance().init({ lng, resources: { [lng]: { translation } } })
+    return new Response(t("views", { n: 1234567.5 }))
+  },
+}

@@ -1,0 +1,16 @@
+//case:key /en
+//case:key /cs
+
+import "@formatjs/intl-numberformat/polyfill.js"
+import "@formatjs/intl-numberformat/locale-data/cs.js"
+import "@formatjs/intl-numberformat/locale-data/en.js"
+import i18next from "i18next"
+
+export default {
+  async fetch(request) {
+    const lng = new URL(request.url).pathname.slice(1)
+    const translation = { views: "{{n, number(notation: compact)}}" }
+    const t = await i18next.createInstance().init({ lng, resources: { [lng]: { translation } } })
+    return new Response(t("views", { n: 1234567.5 }))
+  },
+}
