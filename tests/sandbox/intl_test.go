@@ -8,6 +8,11 @@ func intlScripts() []hostile {
 		script("Intl formatters without end", `const all = []; for (;;) all.push(new Intl.DateTimeFormat("de"))`, timeout, memoryLimit),
 		script("Intl with a huge locale", `return (1).toLocaleString("en" + "-x-a".repeat(1e5))`, failed),
 		script("Intl with a huge exponent", `return new Intl.NumberFormat().format("1e999999999")`, answered),
+		script("Intl with an endless list", `return new Intl.ListFormat().format(function* () { for (;;) yield "a" }())`, timeout, memoryLimit),
+		script("Intl with a list that doubles", `const f = new Intl.ListFormat("es"); for (let s = "i"; ;) s = f.format([s, s])`, timeout, memoryLimit),
+		script("Intl with a huge relative time", `return new Intl.RelativeTimeFormat("pl").format(1e15, "days")`, answered),
+		script("Intl relative times without end", `for (;;) new Intl.RelativeTimeFormat("pl").formatToParts(-1e-300, "day")`, timeout),
+		script("Intl refusals without end", `for (let i = 0; ; i++) try { Intl.NumberFormat("cs-x-" + i) } catch {}`, timeout),
 		script("Intl comparing long strings", `const s = "1a\u0301".repeat(1e6); for (;;) s.localeCompare(s, "en", {numeric: true})`, timeout, memoryLimit),
 	}
 }

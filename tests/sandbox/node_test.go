@@ -3,6 +3,8 @@ package sandbox
 // nodeScripts overuse Node's modules and globals, and the parsers of dates and plural forms.
 func nodeScripts() []hostile {
 	const setup = `const node = __cocacheNodeModule, crypto = node("crypto"); `
+	const withKey = `const pair = await crypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-521" }, true, ["sign"])
+		const key = crypto.createPrivateKey({ key: await crypto.subtle.exportKey("jwk", pair.privateKey), format: "jwk" }); `
 	withNode := func(name, body string, ends ...string) hostile { return script(name, setup+body, ends...) }
 	return []hostile{
 		withNode("huge Buffer", `return Buffer.alloc(2 ** 31 - 1, 1).length`, memoryLimit, failed, timeout),
@@ -13,6 +15,9 @@ func nodeScripts() []hostile {
 		withNode("endless copies of a hash", `const h = crypto.createHash("sha512"), all = []; for (;;) all.push(h.copy())`, memoryLimit, timeout),
 		withNode("huge random bytes", `return crypto.randomBytes(2 ** 31 - 1).length`, memoryLimit, failed, timeout),
 		withNode("huge PEM key", `return crypto.createPublicKey("-----BEGIN ".repeat(1e5))`, failed),
+		withNode("signing and verifying",
+			withKey+`node("assert")(crypto.verify("sha512", "a", key, crypto.sign("sha512", "a", key))); return "valid"`, answered),
+		withNode("endless signing", withKey+`for (;;) crypto.createSign("sha512").update("a").sign(key)`, timeout),
 		withNode("endless stream",
 			`const { Readable } = node("stream"); await new Readable({ read() { this.push("x".repeat(1000)) } }).toArray()`, memoryLimit, timeout),
 		withNode("endless ticks", `const again = () => process.nextTick(again); again(); await ctx.sleep(1e9)`, timeout),
