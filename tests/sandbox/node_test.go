@@ -4,7 +4,7 @@ package sandbox
 func nodeScripts() []hostile {
 	const setup = `const node = __cocacheNodeModule, crypto = node("crypto"); `
 	const withKey = `const pair = await crypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-521" }, true, ["sign"])
-		const key = crypto.createPrivateKey({ key: await crypto.subtle.exportKey("jwk", pair.privateKey), format: "jwk" }); `
+		const signer = crypto.createPrivateKey({ key: await crypto.subtle.exportKey("jwk", pair.privateKey), format: "jwk" }); `
 	withNode := func(name, body string, ends ...string) hostile { return script(name, setup+body, ends...) }
 	return []hostile{
 		withNode("huge Buffer", `return Buffer.alloc(2 ** 31 - 1, 1).length`, memoryLimit, failed, timeout),
@@ -16,8 +16,8 @@ func nodeScripts() []hostile {
 		withNode("huge random bytes", `return crypto.randomBytes(2 ** 31 - 1).length`, memoryLimit, failed, timeout),
 		withNode("huge PEM key", `return crypto.createPublicKey("-----BEGIN ".repeat(1e5))`, failed),
 		withNode("signing and verifying",
-			withKey+`node("assert")(crypto.verify("sha512", "a", key, crypto.sign("sha512", "a", key))); return "valid"`, answered),
-		withNode("endless signing", withKey+`for (;;) crypto.createSign("sha512").update("a").sign(key)`, timeout),
+			withKey+`node("assert")(crypto.verify("sha512", "a", signer, crypto.sign("sha512", "a", signer))); return "valid"`, answered),
+		withNode("endless signing", withKey+`for (;;) crypto.createSign("sha512").update("a").sign(signer)`, timeout),
 		withNode("endless stream",
 			`const { Readable } = node("stream"); await new Readable({ read() { this.push("x".repeat(1000)) } }).toArray()`, memoryLimit, timeout),
 		withNode("endless ticks", `const again = () => process.nextTick(again); again(); await ctx.sleep(1e9)`, timeout),
