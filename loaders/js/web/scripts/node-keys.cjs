@@ -14,9 +14,10 @@
  * }}
  */
 const native = require("native");
+const { checkValue } = require("./node-arguments.cjs");
 const { Buffer } = require("./node-buffer.cjs");
 const { view, isBufferSource } = require("./bytes.cjs");
-const { unsupported } = require("./node-unsupported.cjs");
+const { gap, unsupported } = require("./node-unsupported.cjs");
 
 /** @type {Record<string, string>} */
 const curves = { "P-256": "prime256v1", "P-384": "secp384r1", "P-521": "secp521r1" };
@@ -30,6 +31,11 @@ function toBytes(data, encoding) {
 
 /** @param {object} jwk @returns {object} its key material */
 const withoutUsage = (jwk) => Object.fromEntries(Object.entries(jwk).filter(([name]) => !["alg", "use", "key_ops", "ext"].includes(name)));
+
+/** @param {unknown} key */
+function refuseCryptoKey(key) {
+  if (Object(key)[Symbol.toStringTag] === "CryptoKey") throw gap(new TypeError("node:crypto: use crypto.subtle for a CryptoKey"));
+}
 
 const internal = Symbol();
 /** @type {(key: KeyObject) => KeyState} */
@@ -65,6 +71,7 @@ class KeyObject {
   /** @param {KeyOptions} options */
   export({ format, type, cipher, passphrase } = {}) {
     const { secret, handle } = this.#state;
+    checkValue(!secret || [undefined, "buffer", "jwk"].includes(format), "format");
     if (secret) return format === "jwk" ? { kty: "oct", k: Buffer.from(secret).toString("base64url") } : Buffer.from(secret);
     if (cipher || passphrase) unsupported("encryption in KeyObject.export")();
     const data = Buffer.from(native.marshal(handle, `${format}`, `${type}`));
@@ -74,20 +81,23 @@ class KeyObject {
 
 /**
  * @param {unknown} source a KeyObject, PEM text, or options with a key
+ * @param {"public" | "private"} wanted selects among the keys of PEM text
  * @returns {KeyState}
  */
-function asymmetricKey(source) {
+function asymmetricKey(source, wanted = "public") {
   const isBare = typeof source === "string" || isBufferSource(source) || source instanceof KeyObject;
   /** @type {KeyOptions} */
   const { key, format = "pem", type = "", encoding } = isBare ? { key: source } : Object(source);
   if (key instanceof KeyObject && key.type !== "secret") return stateOf(key);
   if (format === "jwk") return native.parse(format, type, toBytes(JSON.stringify(withoutUsage(Object(key)))));
-  if (typeof key === "string" || isBufferSource(key)) return native.parse(format, type, toBytes(key, encoding));
-  throw new TypeError("node:crypto: the key must be PEM text, bytes or an asymmetric KeyObject; use crypto.subtle for a CryptoKey");
+  if (typeof key === "string" || isBufferSource(key)) return native.parse(format, format === "pem" ? wanted : type, toBytes(key, encoding));
+  refuseCryptoKey(key ?? source);
+  throw new TypeError("node:crypto: the key must be PEM text, bytes or an asymmetric KeyObject");
 }
 
 /** @param {unknown} source @param {string} [encoding] */
 function secretKey(source, encoding) {
+  refuseCryptoKey(source);
   return source instanceof KeyObject ? view(stateOf(source).secret, "node:crypto: a secret key") : toBytes(source, encoding);
 }
 
@@ -99,7 +109,7 @@ const exported = {
 
   /** @param {unknown} source */
   createPrivateKey(source) {
-    const state = asymmetricKey(source);
+    const state = asymmetricKey(source, "private");
     if (state.type !== "private") throw new TypeError("crypto.createPrivateKey: the key is a public key");
     return new KeyObject(internal, state);
   },
@@ -108,7 +118,7 @@ const exported = {
   createSecretKey(data, encoding) {
     const secret = Buffer.from(toBytes(data, encoding));
     // JWT libraries take a key that they cannot parse for an HMAC secret. With a public key, anyone could then sign.
-    if (secret.includes("-----BEGIN ")) throw new TypeError("crypto.createSecretKey: the secret is a key in PEM format");
+    if (secret.includes("-----BEGIN ")) throw gap(new TypeError("crypto.createSecretKey: the secret is a key in PEM format"));
     return new KeyObject(internal, { type: "secret", secret });
   },
 };
