@@ -204,7 +204,7 @@ func (r *intlRealm) refuse(message string) { r.throwIntl(intl.Unsupported(errors
 func (r *intlRealm) throwIntl(err error) {
 	if _, ok := errors.AsType[intl.UnsupportedError](err); ok {
 		if !strings.HasPrefix(err.Error(), "Intl.") {
-			err = fmt.Errorf("Intl.%s: %w", r.member, err)
+			err = fmt.Errorf("%s: %w", "Intl."+r.member, err)
 		}
 		r.gaps().NoteGap(r.member, err.Error())
 	}

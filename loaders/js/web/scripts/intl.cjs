@@ -44,7 +44,7 @@ function getCanonicalLocales(locales = []) {
   if (typeof locales === "string") return [native.canonical(locales)];
   const isLocale = Object(locales)[Symbol.toStringTag] === "Intl.Locale";
   const list = /** @type {ArrayLike<unknown>} */ (isLocale ? [locales] : locales);
-  if (list.length > maxLocales) native.refuse("", `a list of locales may have at most ${maxLocales} entries`);
+  if (list.length > maxLocales) native.refuse("getCanonicalLocales", `a list of locales may have at most ${maxLocales} entries`);
   return [...new Set(Array.from(list, (locale) => native.canonical(`${locale}`)))];
 }
 
