@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -115,12 +116,17 @@ func parseBlock(block *pem.Block) (*Key, error) {
 	return parseDER(x509.ParsePKIXPublicKey, parsed.RawSubjectPublicKeyInfo)
 }
 
+// otherKeyType matches the errors of crypto/x509 for well-formed keys, such as those of secp256k1. They have no types.
+var otherKeyType = regexp.MustCompile(`(unknown|unsupported) (elliptic curve|public key algorithm|algorithm)`)
+
 func parseDER(parse func([]byte) (any, error), der []byte) (*Key, error) {
 	if len(der) > maxDERBytes {
 		return nil, fmt.Errorf("the key has %d bytes; the limit is %d", len(der), maxDERBytes)
 	}
 	public, err := parse(append([]byte(nil), der...)) // a parser may keep parts of it
-	if err != nil {
+	if err != nil && otherKeyType.MatchString(err.Error()) {
+		return nil, gap("read key: %v", err)
+	} else if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
 	}
 	private, _ := public.(privateKey)
@@ -138,7 +144,7 @@ func parseDER(parse func([]byte) (any, error), der []byte) (*Key, error) {
 	case *ecdh.PublicKey:
 		p.Name = "X25519"
 	default:
-		return nil, errors.New("only RSA, EC, Ed25519 and X25519 keys are supported")
+		return nil, gap("only RSA, EC, Ed25519 and X25519 keys are supported")
 	}
 	k, err := newKey(p, true, nil)
 	if err != nil {
@@ -160,6 +166,9 @@ func parseAnyJWK(data []byte) (*Key, error) {
 	p, ok := map[string]Params{
 		"RSA": anyRSA, "EC": {Name: "ECDSA", NamedCurve: header.Crv}, "OKP": {Name: header.Crv},
 	}[header.Kty]
+	if slices.Contains([]string{"secp256k1", "Ed448", "X448"}, header.Crv) {
+		return nil, gap("the curve %q is not supported", header.Crv)
+	}
 	if !ok || header.Kty == "OKP" && p.Name != "Ed25519" && p.Name != "X25519" {
 		return nil, errors.New("only RSA, EC, Ed25519 and X25519 keys are supported")
 	}

@@ -71,6 +71,9 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 		`node("crypto").createHash("ripemd160")`:                 "ripemd160",
 		`new RegExp("\\p{RGI_Emoji}", "v")`:                      "RGI_Emoji",
 
+		`node("crypto").createHash("md5").write("a")`:                                         "Hash as a stream",
+		`node("crypto").createPublicKey({format: "jwk", key: {kty: "EC", crv: "secp256k1"}})`: "secp256k1",
+
 		`await crypto.subtle.generateKey({name: "RSA-PSS", hash: "SHA-256", modulusLength: 2048,
 			publicExponent: Uint8Array.of(3)}, true, ["sign"])`: "publicExponent",
 	} {

@@ -24,7 +24,7 @@ const { checkType, checkValue } = require("./node-arguments.cjs");
 const { Buffer } = require("./node-buffer.cjs");
 const { exported, asymmetricKey, secretKey, toBytes } = require("./node-keys.cjs");
 const { view, concat } = require("./bytes.cjs");
-const { gap } = require("./node-unsupported.cjs");
+const { gap, unsupported } = require("./node-unsupported.cjs");
 const { crypto } = require("./crypto.cjs");
 
 const pkcs1Padding = 1, pssPadding = 6, saltOfDigest = -1, saltAuto = -2;
@@ -145,6 +145,13 @@ function randomInt(min, max) {
     native.fillRandom(bytes);
     const n = bytes.readUIntBE(0, 6);
     if (n < limit - limit % count) return min + n % count; // larger numbers would favor small results
+  }
+}
+
+for (const type of [Hash, Signature]) {
+  for (const name of ["write", "end", "read", "pipe", "on", "once", "setEncoding"].filter((n) => !(n in type.prototype))) {
+    const value = unsupported(`${type.name} as a stream (${name})`);
+    Object.defineProperty(type.prototype, name, { value, writable: true, configurable: true });
   }
 }
 
