@@ -244,13 +244,13 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	if err != nil && who != nil {
 		err = redact.New(who.Secrets()...).Error(err)
 	}
-	return g.withoutSecrets(r, err)
+	return g.withoutSecrets(req.Key, r, err)
 }
 
 // withoutSecrets returns what a reader may get of a call's outcome.
-func (g guarded) withoutSecrets(r loader.Result, err error) (loader.Result, error) {
+func (g guarded) withoutSecrets(key string, r loader.Result, err error) (loader.Result, error) {
 	err = g.secrets.Error(err)
-	if refused := g.fetch.CheckOutcome(r, err); refused != nil {
+	if refused := g.fetch.CheckOutcome(key, r, err); refused != nil {
 		return loader.Result{}, refused
 	}
 	return r, err
@@ -288,8 +288,8 @@ func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loa
 	}
 	out, err := g.batch.LoadAll(ctx, reqs)
 	for i := range out {
-		out[i].Result, out[i].Err = g.withoutSecrets(out[i].Result, out[i].Err)
+		out[i].Result, out[i].Err = g.withoutSecrets(reqs[i].Key, out[i].Result, out[i].Err)
 	}
-	_, err = g.withoutSecrets(loader.Result{}, err)
+	_, err = g.withoutSecrets("", loader.Result{}, err)
 	return out, err
 }

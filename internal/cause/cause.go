@@ -69,7 +69,8 @@ const (
 	TTLOfLoader    = Missing + " loader"
 	TTLOfResponse  = Missing + " response"
 	TTLOfInput     = Missing + " input"
-	TTLOfError     = Missing + " error" // includes "not found"
+	TTLOfNotFound  = Missing + " not-found"
+	TTLOfAge       = Missing + " age" // a response's age has taken most of its lifetime
 )
 
 // With adds a subject to a code.

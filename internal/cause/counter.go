@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// MaxSubjects limits the different causes of a namespace. Further ones lose their subjects.
-	MaxSubjects = 16
+	// MaxSubjects limits the different causes of a namespace. Further ones get OtherSubject.
+	MaxSubjects  = 16
+	OtherSubject = "other"
 
 	periodSeconds = 5
 	periods       = 13 // a minute, and the current one
@@ -22,7 +23,6 @@ type Count struct {
 	// was stored, or 0.
 	Healthy int64 `json:"healthy,omitempty"`
 	First   int64 `json:"first"`
-	Last    int64 `json:"last"`
 }
 
 // Plus returns the sum of two counts, with the cause of c. Either may have an N of 0.
@@ -31,7 +31,6 @@ func (c Count) Plus(other Count) Count {
 		c.First, c.Healthy = other.First, other.Healthy
 	}
 	c.N += other.N
-	c.Last = max(c.Last, other.Last)
 	return c
 }
 
@@ -67,7 +66,7 @@ func (c *Counter) Add(cause Cause) {
 	now := c.advance()
 	hasCause := func(r row) bool { return r.Cause == cause }
 	if len(c.rows) >= MaxSubjects && !slices.ContainsFunc(c.rows, hasCause) {
-		cause = cause.Code()
+		cause = cause.Code().With(OtherSubject)
 	}
 	i := slices.IndexFunc(c.rows, hasCause)
 	if i < 0 {
@@ -77,8 +76,7 @@ func (c *Counter) Add(cause Cause) {
 	r := &c.rows[i]
 	r.N++
 	r.byPeriod[c.period%periods]++
-	r.Last = now
-	if cause.Code() == Missing && cause != TTLOfError {
+	if cause.Code() == Missing && cause != TTLOfNotFound {
 		c.healthy = now
 	}
 }

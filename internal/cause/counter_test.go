@@ -17,7 +17,7 @@ func TestCounterKeepsAMinuteAndItsOnset(t *testing.T) {
 			time.Sleep(time.Second)
 			c.Add(NoStore)
 		}
-		if got, want := c.Recent(), (Counts{{NoStore, 61, start, start + 1, start + 120}}); !slices.Equal(got, want) {
+		if got, want := c.Recent(), (Counts{{NoStore, 61, start, start + 1}}); !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 		time.Sleep(time.Hour)
@@ -32,7 +32,7 @@ func TestFurtherSubjectsCountUnderTheirCode(t *testing.T) {
 	for n := range 100 {
 		c.Add(Variant.With(fmt.Sprint(n)))
 	}
-	if got := c.Recent(); len(got) != MaxSubjects+1 || got[MaxSubjects].Cause != Variant || got[MaxSubjects].N != 100-MaxSubjects {
+	if got := c.Recent(); len(got) != MaxSubjects+1 || got[MaxSubjects].Cause != Variant.With(OtherSubject) || got[MaxSubjects].N != 100-MaxSubjects {
 		t.Errorf("got %v", got)
 	}
 }

@@ -73,16 +73,24 @@ type Pass struct {
 	Key, Path string
 	Content   Content
 	Cookies   []string // the names of those that count as credentials
-	// Client has the values of the cookies. Digest is that of the whole response, or 0.
+	// Client has the values of the cookies. Digest is that of the whole response, if AreAnalytics holds; otherwise 0.
 	Client string
 	Digest uint64
+}
+
+// AreAnalytics reports whether there are cookies, and all are well-known ones for analytics.
+func AreAnalytics(cookies []string) bool {
+	return len(cookies) > 0 && !slices.ContainsFunc(cookies, func(name string) bool { return AnalyticsCookie(name) == "" })
 }
 
 func (d *details) passed(of *follower, p *Pass) {
 	for _, name := range p.Cookies {
 		d.cookies.add(xxhash.Sum64String(name), name, 1)
 	}
-	if p.Digest != 0 && len(p.Cookies) > 0 && !slices.ContainsFunc(p.Cookies, func(name string) bool { return AnalyticsCookie(name) == "" }) {
+	if p.Digest != 0 {
+		for _, name := range p.Cookies {
+			d.compared[AnalyticsCookie(name)] = true
+		}
 		d.analytics.add(&of.sampler.recent, of.hash("\x00cookies:"+p.Key), p.Client, p.Digest)
 	}
 	name, _, isDirectory := strings.Cut(strings.TrimPrefix(p.Path, "/"), "/")

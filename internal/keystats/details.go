@@ -2,7 +2,8 @@ package keystats
 
 import (
 	"maps"
-	"math/bits"
+	"slices"
+	"time"
 )
 
 // details are what only the busiest namespaces count. Their state's lock guards them.
@@ -14,14 +15,15 @@ type details struct {
 	cookies                             topList
 
 	prefixes    []prefixChange // oldest first
-	expiries    expiries
+	expiredTTL  time.Duration
 	query       queries
 	analytics   Comparison
+	compared    map[string]bool // the patterns of those cookies
 	directories map[string]Content
 }
 
 func newDetails(of *follower) *details {
-	return &details{query: queries{of: of}, directories: map[string]Content{}}
+	return &details{query: queries{of: of}, directories: map[string]Content{}, compared: map[string]bool{}}
 }
 
 // advance ends a period, and returns the recent rates.
@@ -39,8 +41,9 @@ func (d *details) advance(p periodEnd) *Details {
 		*pair.to = pair.from.top(p.listLength, d.seconds)
 		pair.from.decay(p.decay)
 	}
-	s.Expiries = d.expiries.advance(p, d.seconds)
+	s.ExpiredTTL = d.expiredTTL
 	s.Analytics = d.analytics
+	s.AnalyticsCookies = slices.Sorted(maps.Keys(d.compared))
 	s.Directories = maps.Clone(d.directories)
 	s.Parameters, s.WithoutParameters = d.query.advance(p, d.seconds)
 	d.seconds *= p.decay
@@ -66,28 +69,4 @@ func (s *simulation) advance(p periodEnd, seconds float64) Simulation {
 	result.Responses = s.responses
 	s.outcomes.scale(p.decay)
 	return result
-}
-
-// expiries counts the misses of expired keys.
-type expiries Expiries
-
-func (e *expiries) add(last record, at instant, weight float64, absent bool) {
-	if absent {
-		e.Absent += weight
-	}
-	bucket := bits.Len64(uint64(at.sub(last.loaded) / firstAgeBound))
-	e.Ages[min(bucket, len(e.Ages)-1)] += weight
-	e.TTLSeconds += weight * last.expires.sub(last.loaded).Seconds()
-}
-
-func (e *expiries) advance(p periodEnd, seconds float64) (rates Expiries) {
-	for i := range e.Ages {
-		rates.Ages[i] = rounded(e.Ages[i] / seconds)
-		e.Ages[i] *= p.decay
-	}
-	rates.TTLSeconds = rounded(e.TTLSeconds / seconds)
-	e.TTLSeconds *= p.decay
-	rates.Absent = rounded(e.Absent / seconds)
-	e.Absent *= p.decay
-	return rates
 }

@@ -96,26 +96,25 @@ func (f *follower) last(hash uint64) (r record, isRecent bool) {
 	return r.merged(f.sample[hash]), r.loaded != 0
 }
 
-// countMiss counts the miss of a key. It returns the cause if that is known now, and the number of
-// misses that this one stands for.
-func (f *follower) countMiss(hash uint64, at instant, r record, isRecent bool) (_ Cause, weight float64) {
+// countMiss counts the miss of a key. It returns the cause if that is known now.
+func (f *follower) countMiss(hash uint64, at instant, r record, isRecent bool) Cause {
 	cause := r.causeAt(at, f.bulkChange)
 	switch {
 	case isRecent:
 		f.current.exact[cause]++
-		return cause, 1
+		return cause
 	case !f.represents(hash, at):
 		f.current.unsampled++
 	case r.loaded != 0:
 		f.current.sampled[cause]++
-		return cause, float64(uint64(1) << f.level)
+		return cause
 	default:
 		if f.current.firsts == nil {
 			f.current.firsts = map[uint64]record{}
 		}
 		f.current.firsts[hash] = record{loaded: at, changed: r.changed}
 	}
-	return CauseUnknown, 0
+	return CauseUnknown
 }
 
 // stored records an entry that this instance has stored.

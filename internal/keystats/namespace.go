@@ -56,7 +56,7 @@ type Load struct {
 	Value, ContentType string
 	// TTL is how long Redis keeps the result, or 0 if it was not stored.
 	TTL time.Duration
-	// Absent reports that the key does not exist, or that its response is cached for absent-ttl.
+	// Absent reports that the key does not exist.
 	Absent bool
 	// Missed is false for a refresh or a forced reload.
 	Missed bool
@@ -126,12 +126,12 @@ func (n *Namespace) missed(l *Load, hash uint64, at instant) {
 	if last.loaded != 0 && tagChanged > last.loaded {
 		l.Cause = CauseInvalidated
 	}
-	cause, weight := l.Cause, 1.0
+	cause := l.Cause
 	switch {
 	case l.TTL <= 0: // it has a cause of its own, so a Summary leaves it out
 		n.total[cmp.Or(cause, CauseNew)]++
 	case cause == CauseUnknown:
-		cause, weight = f.countMiss(hash, at, last, isRecent)
+		cause = f.countMiss(hash, at, last, isRecent)
 	default:
 		f.current.exact[cause]++
 	}
@@ -148,7 +148,7 @@ func (n *Namespace) missed(l *Load, hash uint64, at instant) {
 	case cause == CauseInvalidated && tagChanged > last.loaded:
 		d.blamedTags.add(f.hash(tag), tag, 1)
 	case cause == CauseExpired && last.loaded != 0:
-		d.expiries.add(last, at, weight, l.Absent)
+		d.expiredTTL = last.expires.sub(last.loaded)
 	}
 	if l.TTL > 0 {
 		d.query.missed(l, at, cause == CauseUnknown)

@@ -20,6 +20,8 @@ const (
 	maxParameterNameBytes = 64
 	// recurrenceTime is the age from which a value counts as recurring. A time in seconds never reaches it.
 	recurrenceTime = 2 * time.Second
+	// lastingTime is longer than a client's retries.
+	lastingTime = 10 * time.Second
 	// A parameter is suspected after minParameterReads, if less than maxRecurring of them had a recurring
 	// value. It is cleared at twice that share.
 	minParameterReads = 16
@@ -82,11 +84,18 @@ func (q *queries) read(key string, weight float64) {
 		if first != 0 && at.sub(first) > min(recurrenceTime, at.sub(p.since)/4) {
 			p.recurring += weight
 		}
+		if first != 0 && at.sub(first) > lastingTime && p.suspected && !p.tracks && q.ignoring != nil && q.isCached(key) {
+			q.ignoring.responses.Unequal++ // it may select something here, and hits are not compared
+		}
 		changed = p.judge() || changed
 	}
 	if changed {
 		q.updateSuspects()
 	}
+}
+
+func (q *queries) isCached(key string) bool {
+	return q.of.sampler.recent.get(q.of.hash(key)).loaded != 0
 }
 
 // parameter returns nil if there is no room for a new one.

@@ -21,9 +21,10 @@ type Summary struct {
 
 // Details name keys, tags, query parameters and cookies.
 type Details struct {
-	Keys     Ranking  `json:"keys,omitzero"`
-	Tags     Ranking  `json:"tags,omitzero"`
-	Expiries Expiries `json:"expiries,omitzero"`
+	Keys Ranking `json:"keys,omitzero"`
+	Tags Ranking `json:"tags,omitzero"`
+	// ExpiredTTL is that of the last key that missed because it had expired.
+	ExpiredTTL time.Duration `json:"expiredTTL,omitempty"`
 	// MissesByTag has the tags whose invalidation caused misses.
 	MissesByTag List `json:"missesByTag,omitempty"`
 	// Parameters has the query parameters that are for tracking, or whose values do not recur.
@@ -31,8 +32,9 @@ type Details struct {
 	WithoutParameters Simulation `json:"withoutParameters,omitzero"`
 	// Cookies has the names of the cookies that caused passes. Analytics compares the responses to requests
 	// that had only well-known ones.
-	Cookies   List       `json:"cookies,omitempty"`
-	Analytics Comparison `json:"analytics,omitzero"`
+	Cookies          List       `json:"cookies,omitempty"`
+	Analytics        Comparison `json:"analytics,omitzero"`
+	AnalyticsCookies []string   `json:"analyticsCookies,omitempty"` // as patterns, sorted
 	// Directories has the first segments of the paths that were requested with credentials.
 	Directories map[string]Content `json:"directories,omitempty"`
 }
@@ -71,41 +73,6 @@ type Simulation struct {
 	Responses Comparison `json:"responses,omitzero"`
 }
 
-// firstAgeBound ends the first bucket of Expiries.Ages. Each further bound is twice the one before.
-const firstAgeBound = 100 * time.Millisecond
-
-// Expiries describes the misses of expired keys.
-type Expiries struct {
-	Ages       [22]float64 `json:"ages"`             // by the time since the key was loaded
-	TTLSeconds float64     `json:"ttlSeconds"`       // the sum of their TTLs
-	Absent     float64     `json:"absent,omitempty"` // those that were not found
-}
-
-// MostlyAbsent reports whether most of these misses are of keys that do not exist.
-func (e *Expiries) MostlyAbsent() bool { return e.Absent > e.count()/2 }
-
-func (e *Expiries) count() (n float64) {
-	for _, inBucket := range e.Ages {
-		n += inBucket
-	}
-	return n
-}
-
-func ageOf(bucket int) time.Duration { return firstAgeBound << bucket * 7 / 10 }
-
-// Typical returns the mean TTL of the keys and their median age at the miss, or zeros without any.
-func (e *Expiries) Typical() (ttl, age time.Duration) {
-	count, below := e.count(), 0.0
-	for bucket, n := range e.Ages {
-		below += n
-		if n > 0 && below >= count/2 {
-			ttl = time.Duration(e.TTLSeconds / count * float64(time.Second))
-			return ttl, max(ageOf(bucket), ttl)
-		}
-	}
-	return 0, 0
-}
-
 // Plus returns the summary of two instances.
 func (s Summary) Plus(t Summary) Summary {
 	s.Misses = Misses{
@@ -126,16 +93,13 @@ func (s Summary) Plus(t Summary) Summary {
 func (s Details) plus(t *Details) Details {
 	s.Keys = s.Keys.plus(t.Keys)
 	s.Tags = s.Tags.plus(t.Tags)
-	for i := range s.Expiries.Ages {
-		s.Expiries.Ages[i] += t.Expiries.Ages[i]
-	}
-	s.Expiries.TTLSeconds += t.Expiries.TTLSeconds
-	s.Expiries.Absent += t.Expiries.Absent
+	s.ExpiredTTL = cmp.Or(s.ExpiredTTL, t.ExpiredTTL)
 	s.MissesByTag = s.MissesByTag.merged(t.MissesByTag, sum)
 	s.Parameters = s.Parameters.merged(t.Parameters, sum)
 	s.WithoutParameters = s.WithoutParameters.plus(t.WithoutParameters)
 	s.Cookies = s.Cookies.merged(t.Cookies, sum)
 	s.Analytics = s.Analytics.plus(t.Analytics)
+	s.AnalyticsCookies = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.AnalyticsCookies, t.AnalyticsCookies))))
 	s.Directories = maps.Collect(maps.All(s.Directories))
 	for name, content := range t.Directories {
 		s.Directories[name] = max(s.Directories[name], content)

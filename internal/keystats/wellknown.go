@@ -13,7 +13,7 @@ var (
 	// trackingParameters are suspected even if their values recur.
 	trackingParameters = []string{"utm_*", "gclid", "dclid", "gbraid", "wbraid", "fbclid", "msclkid", "ttclid", "yclid", "mc_cid", "mc_eid", "_ga", "_gl"}
 	// cacheBusters are only suspected if their values do not recur.
-	cacheBusters = []string{"", "_", "_t", "_ts", "t", "ts", "timestamp", "cb", "_cb", "nocache", "cachebust*", "bust", "rand", "random"}
+	cacheBusters = []string{"_", "_t", "_ts", "_cb", "nocache", "cachebust*"}
 )
 
 // AnalyticsCookie returns the pattern for cookies.ignore that covers a well-known analytics cookie, or "".

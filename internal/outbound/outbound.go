@@ -126,7 +126,7 @@ func (r *Request) End(ctx context.Context, status int, err error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if outcome == Failed || outcome == TimedOut || outcome >= 400 {
+	if outcome == Failed || outcome == TimedOut || outcome >= 400 && outcome != 404 { // loaders expect a 404
 		c.failedOrigin, c.failure = r.origin, outcome
 		c.failedAt = r.began.Add(took)
 	} else if outcome != Canceled && !r.began.Before(c.failedAt) {

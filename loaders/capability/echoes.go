@@ -125,14 +125,15 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 			if err := ctx.Err(); err != nil {
 				return fetchError(from, err)
 			}
-			if !s.isHidden() || !bytes.Contains(original, []byte(form.text)) || s.isOrdinaryIn(original) {
+			if !s.isHidden() || !bytes.Contains(original, []byte(form.text)) {
 				continue
 			}
 			if &r.Body[0] == &original[0] {
 				r.Body = slices.Clone(original)
 			}
-			b.echoes.hideInBody(s, form, original, r.Body)
-			b.f.warnings.add(ctx, b.f.echoWarning(sent))
+			if b.echoes.hideInBody(s, form, original, r.Body) {
+				b.f.warnings.add(ctx, b.f.echoWarning(sent))
+			}
 		}
 	}
 	b.echoes.noteBody(r.Body)
@@ -194,14 +195,22 @@ func (e *echoes) hideInText(s echoSource, text string) string {
 	return masked
 }
 
-func (e *echoes) hideInBody(s echoSource, form bodyForm, original, masked []byte) {
+func (e *echoes) hideInBody(s echoSource, form bodyForm, original, masked []byte) (found bool) {
 	mask, count := strings.Repeat("*", len(form.text)), 0
 	search := scan{found: func(start int) {
 		if count++; count <= maxLabeled {
 			e.remember(echoPlace{labelOf(masked[:start]), mask}, s)
 		}
 	}}
-	search.overwrite(form, original, masked)
+	if !s.isWord() {
+		search.overwrite(form, original, masked)
+		return count > 0
+	}
+	for at := indexWord(original, form.text, 0); at >= 0; at = indexWord(original, form.text, at+1) {
+		copy(masked[at:], mask)
+		search.found(at)
+	}
+	return count > 0
 }
 
 // restore replaces the masks that stand where an origin has repeated a secret. text is a part of h's URL.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -58,18 +59,18 @@ func (f *Fetcher) watchOwnSecrets(source []byte) {
 }
 
 // CheckOutcome returns an error if a loader's result or error has a hidden secret that the loader uses. The caller
-// must then discard both.
-func (f *Fetcher) CheckOutcome(r loader.Result, err error) error {
+// must then discard both. A secret in the key does not count, because the error would confirm a reader's guess.
+func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 	watched := f.watched.all()
 	if len(watched) == 0 {
 		return nil
 	}
-	outputs := [][]byte{r.Value, f.decodedBody(r), []byte(r.ContentType)}
+	outputs := [][]byte{r.Value, f.decodedBody(r), []byte(r.ContentType + " " + strings.Join(r.Tags, " "))}
 	if err != nil {
 		outputs = append(outputs, []byte(err.Error()))
 	}
 	for _, s := range watched {
-		if !slices.ContainsFunc(outputs, s.occursIn) {
+		if !slices.ContainsFunc(outputs, s.occursIn) || s.occursIn([]byte(key)) {
 			continue
 		}
 		remedy := "leave that part out"
@@ -106,38 +107,35 @@ func (s secret) occursIn(text []byte) bool {
 	contains := func(f bodyForm) bool { return bytes.Contains(text, []byte(f.text)) }
 	spelled := contains
 	if length < minWordLength {
-		spelled = func(f bodyForm) bool { return countWords(text, "="+f.text) > 0 }
+		spelled = func(f bodyForm) bool { return indexWord(text, "="+f.text, 0) >= 0 }
 	} else if s.isWord() {
-		spelled = func(f bodyForm) bool { return countWords(text, f.text) > 0 }
+		spelled = func(f bodyForm) bool { return indexWord(text, f.text, 0) >= 0 }
 	}
 	return slices.ContainsFunc(s.forms(), spelled) || length >= minMaskLength && slices.ContainsFunc(s.encodings(), contains)
 }
 
 var plainWord = regexp.MustCompile(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
 
+// isWord reports whether the secret can be part of other words, as the password "elastic" is of "elasticsearch".
 func (s secret) isWord() bool {
 	return len(s.core()) < minMaskLength || plainWord.MatchString(s.core())
 }
 
-// isOrdinaryIn reports whether text has the secret within a longer word, as "elasticsearch" has the password "elastic".
-func (s secret) isOrdinaryIn(text []byte) bool {
-	return s.isWord() && bytes.Count(text, []byte(s.core())) > countWords(text, s.core())
-}
-
 var endsWithEscape = regexp.MustCompile(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
 
-func countWords(text []byte, word string) (count int) {
+// indexWord returns the first place from at on where text has word, and not as a part of a longer one, or -1.
+func indexWord(text []byte, word string, at int) int {
 	isInWord := func(i int) bool {
 		return i >= 0 && i < len(text) && ('0' <= text[i] && text[i] <= '9' || 'a' <= text[i]|0x20 && text[i]|0x20 <= 'z')
 	}
-	for at := 0; ; at++ {
+	for ; ; at++ {
 		skipped := bytes.Index(text[at:], []byte(word))
 		if skipped < 0 {
-			return count
+			return -1
 		}
 		at += skipped
 		if !isInWord(at+len(word)) && (!isInWord(at) || !isInWord(at-1) || endsWithEscape.Match(text[max(at-len(`\u003d`), 0):at])) {
-			count++
+			return at
 		}
 	}
 }

@@ -48,7 +48,6 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		{FetchSecret{Value: "42"}, `{"quantity":42}`, "this", false},
 		{FetchSecret{Value: "42"}, "/next?pin=42", "this", true},
 		{FetchSecret{Value: "elastic"}, "elasticsearch", "this", false},
-		{FetchSecret{Value: "elastic"}, "elasticsearch, user elastic", "this", true},
 	}
 	for _, body := range encodedEchoes() {
 		tests = append(tests, echo{FetchSecret{Value: apiKey}, body, "this", true})
@@ -68,12 +67,24 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 			mustFetch(t, f, keyInHeader(origin.URL))
 		}
 		body := mustFetch(t, f, request).Body
-		if err := f.CheckOutcome(loader.Result{Value: body}, nil); string(body) != tt.body || (err != nil) != tt.isRefused {
+		if err := f.CheckOutcome("", loader.Result{Value: body}, nil); string(body) != tt.body || (err != nil) != tt.isRefused {
 			t.Errorf("%s: the loader got %s, and returning it gives %v", tt.body, body, err)
 		}
-		if err := f.CheckOutcome(loader.Result{}, errors.New(tt.body)); (err != nil) != tt.isRefused {
+		if err := f.CheckOutcome("", loader.Result{}, errors.New(tt.body)); (err != nil) != tt.isRefused {
 			t.Errorf("throwing %s gives %v", tt.body, err)
 		}
+	}
+}
+
+func TestPasswordThatIsAWord(t *testing.T) {
+	origin, _ := linker(t, func(http.Header, string) string { return "elasticsearch key=elastic" })
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: "elastic"}}}, origin)
+	if got := mustFetch(t, f, keyInHeader(origin.URL+"/link")).Body; string(got) != "elasticsearch key=*******" {
+		t.Errorf("got %s", got)
+	}
+	tagged := loader.Result{Tags: []string{"elastic"}}
+	if f.CheckOutcome("other", tagged, nil) == nil || f.CheckOutcome("plastic-elastic", tagged, nil) != nil {
+		t.Error("a tag may have the secret, or a reader's guess is confirmed")
 	}
 }
 
@@ -84,7 +95,7 @@ func TestSecretIsFoundInACompressedResponse(t *testing.T) {
 	_ = w.Close()
 	value, err := httpvalue.Encode(httpvalue.Meta{Status: http.StatusOK}, http.Header{"Content-Encoding": {"deflate"}}, body.Bytes(), 1<<20)
 	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey, Params: []string{"key"}}}})
-	if err != nil || f.CheckOutcome(loader.Result{Value: value, ContentType: httpvalue.ContentType}, nil) == nil {
+	if err != nil || f.CheckOutcome("", loader.Result{Value: value, ContentType: httpvalue.ContentType}, nil) == nil {
 		t.Errorf("the response was accepted: %v", err)
 	}
 }

@@ -35,16 +35,18 @@ func (l *load) because(c cause.Cause) {
 
 // ttlSource returns the form of cause.Missing for the load's result.
 func (l *load) ttlSource() cause.Cause {
-	switch status := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Status; {
-	case l.Lookup.Kind == Absent, status >= 400:
-		return cause.TTLOfError
+	switch response := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType); {
+	case l.Lookup.Kind == Absent, response.Status >= 400: // causeOf names any other error
+		return cause.TTLOfNotFound
 	case l.shortened:
 		return cause.TTLOfInput
 	case l.value.TTL == l.policy.MaxTTL:
 		return cause.TTLOfMaximum
 	case !l.ownTTL:
 		return cause.TTLOfNamespace
-	case status != 0:
+	case response.InitialAge > max(response.Lifetime/2, 2*time.Second): // Date has whole seconds
+		return cause.TTLOfAge
+	case response.Status != 0:
 		return cause.TTLOfResponse
 	}
 	return cause.TTLOfLoader
@@ -61,6 +63,8 @@ func (l *load) causeOfFill() cause.Cause {
 		return cause.Setting.With("loads.timeout")
 	case l.degraded == FillRefused: // the quota has no room for its lease
 		return cause.Setting.With(storageQuota)
+	case l.degraded == RedisDown:
+		return cause.FillFailed
 	case l.degraded != NotDegraded:
 		return cause.Bypass.With(l.degraded.String())
 	case l.value.TTL == policy.Off:

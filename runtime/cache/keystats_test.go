@@ -2,9 +2,11 @@ package cache_test
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/runtime/cache"
@@ -39,55 +41,50 @@ func TestCausesOfMissesWithRemoteLeases(t *testing.T) {
 	})
 }
 
-func TestExpiriesOfAbsentKeysAreCounted(t *testing.T) {
-	bubble(t, func(w *world) {
-		sampler := keystats.New("a")
-		stats := sampler.Open("n")
-		a := w.instance(func(o *cache.Options) { o.Observer = keyFollower{stats} })
-		a.get(t, "missing")
-		time.Sleep(time.Minute)
-		a.get(t, "missing")
-		sampler.Advance()
-		if got := stats.Summary().Details.Expiries; !got.MostlyAbsent() {
-			t.Errorf("the expiries of a negative entry are %+v", got)
-		}
-	})
+// causeCounter is an Observer that counts causes.
+type causeCounter struct {
+	keyFollower
+	cause.Counter
 }
 
-func TestExpiriesOfErrorResponsesCountAsAbsent(t *testing.T) {
-	for name, c := range map[string]struct {
-		status int
-		ttl    time.Duration
-		want   bool
+func (c *causeCounter) Cause(why cause.Cause) { c.Add(why) }
+func (*causeCounter) Queued(time.Duration)    {}
+
+func TestEveryWaiterCountsTheCauseOfItsLoad(t *testing.T) {
+	response := func(status int) loader.Result {
+		value, err := httpvalue.Encode(httpvalue.Meta{Status: status}, nil, nil, 1024)
+		succeed(t, err)
+		return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: time.Minute}
+	}
+	for _, c := range []struct {
+		result loader.Result
+		want   cause.Cause
 	}{
-		"404":                  {status: 404, want: true},
-		"404 with its own TTL": {status: 404, ttl: 30 * time.Second},
-		"200":                  {status: 200},
+		{loader.Result{}, cause.TTLOfNamespace},
+		{loader.Result{TTL: time.Minute}, cause.TTLOfLoader},
+		{loader.Result{Status: loader.Absent}, cause.TTLOfNotFound},
+		{loader.Result{NoStore: true}, cause.NoStore},
+		{response(200), cause.TTLOfResponse},
+		{response(404), cause.TTLOfNotFound},
+		{response(401), cause.ErrorResponse.With("401")},
 	} {
-		t.Run(name, func(t *testing.T) {
-			response, err := httpvalue.Encode(httpvalue.Meta{Status: c.status}, nil, nil, 1024)
-			if err != nil {
-				t.Fatal(err)
-			}
-			bubble(t, func(w *world) {
-				sampler := keystats.New("a")
-				stats := sampler.Open("n")
-				a := w.instance(func(o *cache.Options) {
-					o.Policy.TTL = 30 * time.Second
-					o.Observer = keyFollower{stats}
-					o.Loader = loader.Func(func(context.Context, loader.Request) (loader.Result, error) {
-						return loader.Result{Value: response, ContentType: httpvalue.ContentType, TTL: c.ttl}, nil
-					})
+		bubble(t, func(w *world) {
+			var counter causeCounter
+			a := w.instance(func(o *cache.Options) {
+				o.Observer = &counter
+				o.Loader = loader.Func(func(context.Context, loader.Request) (loader.Result, error) {
+					time.Sleep(time.Second)
+					return c.result, nil
 				})
-				a.get(t, "k")
-				time.Sleep(time.Minute)
-				a.get(t, "k")
-				sampler.Advance()
-				got := stats.Summary().Details.Expiries
-				if _, age := got.Typical(); age == 0 || got.MostlyAbsent() != c.want {
-					t.Errorf("the expiries are %+v", got)
-				}
 			})
+			var readers sync.WaitGroup
+			for range 3 {
+				readers.Go(func() { _, _ = a.Get(ctx, "k") })
+			}
+			readers.Wait()
+			if got := counter.Recent(); len(got) != 1 || got[0].Cause != c.want || got[0].N != 3 {
+				t.Errorf("got %v, want 3 of %s", got, c.want)
+			}
 		})
 	}
 }

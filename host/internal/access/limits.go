@@ -99,7 +99,7 @@ func (r *Request[N]) TakeKeys(limit *tenant.Quota, kind account.Operation, keys 
 	}
 	if err != nil {
 		if counter, ok := r.latest.(RefusalCounter); ok {
-			counter.Refused(cmp.Or(account.SettingOf(err), totals.NamespaceRateLimit))
+			counter.Refused(cmp.Or(account.LimitOf(err), totals.NamespaceRateLimit))
 		}
 		r.delayRefusal(err)
 		return err

@@ -20,7 +20,7 @@ limits:
   - name: Different causes of reads, with their subjects
     constant: internal/cause.MaxSubjects
     scope: namespace on an instance
-    beyond: Further ones are counted without their subjects.
+    beyond: Further ones get the subject `other`.
   - name: Namespaces whose figures are compared with their past
     constant: host/internal/service/fleet.maxMeasured
     scope: minute

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/internal/buffers"
@@ -118,6 +119,9 @@ func (x *exchange) countEnded() {
 
 // countResponse adds a response to the figures of the route's namespace.
 func (x *exchange) countResponse(status int) {
+	if status/100 == 4 && x.limit == "" && !httpcache.IsSafe(x.Request.Method) {
+		status = http.StatusBadRequest // a failed sign-in is not a read that was refused
+	}
 	if x.namespace != nil && x.namespace.CountResponse != nil {
 		x.namespace.CountResponse(status, x.limit)
 	} else if counter, ok := x.Namespaces.(responseCounter); ok && x.route != nil {

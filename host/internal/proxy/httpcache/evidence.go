@@ -46,16 +46,20 @@ func (x *exchange) causeOfPass(reason httploader.Reason, ofLoad cause.Cause) cau
 	case reason == httploader.ReasonCredentials:
 		return cause.Credentials
 	}
+	if r := x.relayed; r != nil && r.status > http.StatusMultipleChoices && r.status != http.StatusNotModified {
+		return cause.ErrorResponse.With(strconv.Itoa(r.status)) // such as a redirect to a sign-in, which needs no lifetime
+	}
 	return cause.NotCached.With(reason.String())
 }
 
 // examine notes what the head of a response says about sharing it, before anything is added to it.
-func (r *relayed) examine(h http.Header) {
+func (r *relayed) examine(h http.Header, cookies []string) {
+	r.cookies = cookies
 	has := func(directive string) bool { return httpfield.HasDirective(directive, h["Cache-Control"]...) }
 	r.isPersonal = has("private") || has("no-store") || has("no-cache") || h["Set-Cookie"] != nil
 	mediaType := strings.ToLower(h.Get("Content-Type"))
 	switch isOfType := func(part string) bool { return strings.Contains(mediaType, part) }; {
-	case r.status == http.StatusNotModified, r.status == http.StatusNotFound:
+	case r.status == http.StatusNotModified, r.status == http.StatusNotFound, r.failed():
 	case r.isPersonal, r.status != http.StatusOK, !has("max-age") && !has("s-maxage") && h["Expires"] == nil:
 		r.content = keystats.Guarded
 	case slices.ContainsFunc([]string{"javascript", "text/css", "font"}, isOfType):
@@ -63,7 +67,7 @@ func (r *relayed) examine(h http.Header) {
 	case !isOfType("image/"): // an image may be either
 		r.content = keystats.Guarded
 	}
-	if !r.isPersonal && r.status == http.StatusOK {
+	if !r.isPersonal && r.status == http.StatusOK && keystats.AreAnalytics(cookies) {
 		r.digest = keystats.NewDigest(r.status, h)
 	}
 }
@@ -72,7 +76,7 @@ func (r *relayed) examine(h http.Header) {
 func (x *exchange) sampleCredentials(r *relayed) {
 	pass := keystats.Pass{Key: x.request.Key(), Path: x.r.URL.EscapedPath(), Content: r.content}
 	if !r.isPersonal {
-		pass.Cookies = httploader.CredentialCookies(&x.request)
+		pass.Cookies = r.cookies
 	}
 	if r.digest != nil && r.isWhole && x.r.Method == http.MethodGet {
 		pass.Key += " " + x.r.Header.Get("Accept-Encoding")

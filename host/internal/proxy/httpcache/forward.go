@@ -127,7 +127,7 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 			}
 			x.relayed = watch(ctx, resp.Response)
 			if reason == httploader.ReasonCredentials {
-				x.relayed.examine(resp.Header)
+				x.relayed.examine(resp.Header, httploader.CredentialCookies(&x.request))
 			}
 			if reason != httploader.Cacheable { // otherwise the load is still running, and the reason is not yet known
 				x.countReason()

@@ -114,6 +114,7 @@ type relayed struct {
 	isWhole bool
 
 	// Set by examine.
+	cookies    []string // of the request
 	isPersonal bool
 	content    keystats.Content
 	digest     *xxhash.Digest // may be nil

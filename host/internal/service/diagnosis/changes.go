@@ -29,21 +29,22 @@ const (
 const (
 	// rolloutTime is how long a change may take to show, while loads succeed.
 	rolloutTime = 15 * time.Second
+	// maxQuietSeconds is how much longer it may take while nothing is loaded.
+	maxQuietSeconds = 45
 	// clockSlack covers whole seconds, the clocks of instances, and a reload that is noted when it has ended.
 	clockSlack = 3 * time.Second
 )
 
-// onsetOf returns when a cause has begun. If that was not recorded, it takes the time from the first figure that is worse.
-func (e *examination) onsetOf(c cause.Count, figures ...figure) onset {
-	if c.Healthy != 0 {
-		return onset{time.Unix(c.Healthy, 0).Add(-rolloutTime), time.Unix(c.First, 0).Add(clockSlack)}
-	}
+// onsetOf returns when a cause has begun. If that was not recorded, or if it occurred before the first figure that
+// is worse became so, it returns the onset of that figure.
+func (e *examination) onsetOf(c cause.Count, figures ...figure) (ofFigure onset) {
 	for _, f := range figures {
-		if t := e.trend(f); t.isWorse {
-			return t.onset
-		}
+		ofFigure = cmp.Or(ofFigure, e.trend(f).onset)
 	}
-	return onset{}
+	if c.Healthy == 0 || c.First < ofFigure.after.Add(-time.Minute).Unix() {
+		return ofFigure
+	}
+	return onset{time.Unix(max(c.Healthy, c.First-maxQuietSeconds), 0).Add(-rolloutTime), time.Unix(c.First, 0).Add(clockSlack)}
 }
 
 // blameChange puts the latest suspect change first, if the finding began with it and it is still in force.
@@ -72,6 +73,9 @@ func (e *examination) blameChange(f *Finding) {
 	}
 	if what != "" {
 		f.Summary = fmt.Sprintf("This began right after %s at %s. %s", what, blamed.UTC().Format("15:04:05 MST"), f.Summary)
+		if strings.HasPrefix(f.Code, "origin-") && f.Advice != "" { // the origin may have changed at the same time
+			f.Evidence = append(f.Evidence, "If that is a coincidence: "+f.Advice)
+		}
 		f.Advice, f.PredictedHitRatio = undo, nil
 	}
 }
@@ -137,6 +141,9 @@ func (e *examination) raise(setting string) string {
 	name, _, _ := strings.Cut(setting, " ")
 	if name == "loads.max-queued" || name == "loads.queue-wait" { // a longer queue would be as full
 		return "If the origin can take more requests at once, raise " + e.setting("loads.max-concurrent") + "."
+	}
+	if name == cause.OtherSubject || name == "limits.max-key-bytes" { // such keys are more likely a client's fault
+		return ""
 	}
 	var plan string
 	if nsname.Parse(e.Storage).Tenant != "" {

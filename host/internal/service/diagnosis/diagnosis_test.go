@@ -110,15 +110,6 @@ func TestOnlyAChangeAtTheOnsetIsBlamed(t *testing.T) {
 	}
 }
 
-func TestSessionCookieIsNeverRecommended(t *testing.T) {
-	ns := cacheWith(0, cause.Credentials)
-	ns.KeyStats.Details.Cookies = keystats.List{{Text: "_ga_X1", PerSecond: 10}, {Text: "session", PerSecond: 5}}
-	ns.KeyStats.Details.Analytics.Equal = 100
-	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !strings.HasPrefix(f.Advice, `Add ["_ga_*"] to`) || !strings.Contains(f.Evidence[0], `"session"`) {
-		t.Errorf("%+v", f)
-	}
-}
-
 func TestRankingIsBoundedAndOrderedByHarm(t *testing.T) {
 	var namespaces []*Namespace
 	for range 30 {
@@ -137,5 +128,28 @@ func TestRankingIsBoundedAndOrderedByHarm(t *testing.T) {
 		if r.Namespaces[i].Namespace != tenant+"/users" || r.Tenants[i].Tenant != tenant {
 			t.Errorf("place %d has %+v and %+v", i, r.Namespaces[i], r.Tenants[i])
 		}
+	}
+}
+
+func TestSharedLimitNamesItsBusiestNamespace(t *testing.T) {
+	ns := cacheWith(500, cause.Refused.With("limits.keys-per-second = 3"))
+	ns.Storage = "shop~id~users"
+	batch, foreign := ns.Namespace, ns.Namespace
+	batch.Name, batch.Storage = "batch", "shop~id~batch"
+	foreign.Storage = "other~id~users"
+	batch.Traffic.Reads, foreign.Traffic.Reads = 3000, 9000
+	f := serviceWith(fleet.View{Namespaces: []fleet.Namespace{ns.Namespace, batch, foreign}}).Of(ns).Findings[0]
+	if !strings.HasSuffix(f.Summary, "share it, and batch takes 75%.") {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestInstanceWithAllErrorsIsNamed(t *testing.T) {
+	ns := cacheWith(500, cause.LoaderError)
+	ns.Traffic.FailedReads = 500
+	ns.Instances = []fleet.Share{{Instance: "good"}, {Instance: "bad"}}
+	ns.Instances[1].Traffic.Reads, ns.Instances[1].Traffic.FailedReads = 500, 500
+	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !strings.Contains(fmt.Sprint(f.Evidence), "instance bad has 100% of the errors") {
+		t.Errorf("%+v", f)
 	}
 }

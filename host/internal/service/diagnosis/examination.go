@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
 )
@@ -57,6 +59,9 @@ func (e *examination) divide() {
 			e.requests += c.N
 		} else {
 			c.N *= float64(e.Traffic.Reads) * (1 - e.hitRatio) / counted
+		}
+		if c.Cause == cause.Missing && sample.Sum() == 0 && time.Since(time.Unix(c.First, 0)) > rolloutTime {
+			c.Cause = cause.Unfilled // remote leases, of which none was filled
 		}
 		if c.Cause.Code() != cause.Missing || sample.Sum() == 0 {
 			e.causes.Add(c)
@@ -122,9 +127,25 @@ func (e *examination) find() []Finding {
 // add completes a finding that affects a share of the requests.
 func (e *examination) add(f Finding, weight, share float64) {
 	f.weigh(weight, share)
+	f.Evidence = append(f.Evidence, e.oddInstance(weight))
 	e.blameChange(&f)
 	f.Evidence = slices.DeleteFunc(append([]string{}, f.Evidence...), func(line string) bool { return line == "" })
 	e.findings = append(e.findings, f)
+}
+
+// oddInstance names an instance that has nearly all the errors, or the misses for a finding on those. Otherwise it returns "".
+func (e *examination) oddInstance(weight float64) string {
+	count, what := func(t *fleet.Traffic) uint64 { return t.Errors() }, "errors"
+	if weight != weightOfErrors {
+		count, what = func(t *fleet.Traffic) uint64 { return t.Reads - min(t.Reads, t.MemoryHits+t.RedisHits) }, "misses"
+	}
+	for _, in := range e.Instances {
+		share, reads := ratio(count(&in.Traffic), count(&e.Traffic)), ratio(in.Traffic.Reads, e.Traffic.Reads)
+		if count(&in.Traffic) >= minReads/2 && share >= 0.95 && reads <= 0.7 {
+			return fmt.Sprintf("The instance %s has %s of the %s, but %s of the reads.", in.Instance, percent(share), what, percent(reads))
+		}
+	}
+	return ""
 }
 
 func (e *examination) has(codes ...string) bool {

@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
@@ -46,15 +48,7 @@ func (e *examination) effect(failed cause.Count) string {
 	if failed.N == 0 {
 		return ""
 	}
-	return percent(e.share(failed)) + " of reads fail for that reason." + ended(failed)
-}
-
-// ended says that a frequent cause has stopped, as after a repair.
-func ended(c cause.Count) string {
-	if quiet := time.Since(time.Unix(c.Last, 0)); c.Last != 0 && c.N >= minReads && quiet >= rolloutTime {
-		return " The last was " + duration(quiet.Seconds()) + " ago."
-	}
-	return ""
+	return percent(e.share(failed)) + " of reads fail for that reason."
 }
 
 // lastError returns "" for a client that may not see the keys which it may quote.
@@ -98,14 +92,12 @@ func (e *examination) findFailures() {
 
 	t := &e.Traffic
 	if isNotable(t.FailedLoads, t.Loads) && len(e.findings) == 0 {
-		stale := e.take(is(cause.Stale.With("stale-if-error")))
-		e.causes.Add(stale)
 		e.add(Finding{
 			Code:     "loads-fail",
 			Summary:  percent(ratio(t.FailedLoads, t.Loads)) + " of loads fail, although few reads do.",
 			Evidence: e.failedLoads(new(cause.Count)),
 			suspects: ofAny,
-			onset:    e.onsetOf(stale, missShare),
+			onset:    e.onsetOf(e.recorded(cause.Stale.With("stale-if-error")), missShare),
 		}, weightOfDelays, ratio(t.FailedLoads, t.Loads))
 	}
 }
@@ -120,6 +112,7 @@ func (e *examination) reportFailure(c cause.Count) {
 	case cause.LoaderError:
 		what = "reads fail in the loader"
 		f.Evidence = e.failedLoads(&c)
+		f.Evidence = append(f.Evidence, e.clientErrors())
 		f.Advice = "For each failure and its stack, run: cocache-run tail " + e.Name
 	case cause.OriginError:
 		f.Code = "origin-fails"
@@ -147,15 +140,40 @@ func (e *examination) reportFailure(c cause.Count) {
 		what = "requests are refused by the limit " + e.setting(subject)
 		c.N *= e.requests / (e.requests + float64(e.Traffic.Writes))
 		f.Advice = e.raise(subject)
+		if strings.Contains(subject, "-per-second") || strings.Contains(subject, "connections") {
+			what += e.describeSharing(&f)
+		}
 	case cause.Invalid:
 		what = "reads fail, because their keys are invalid"
 	default:
 		return
 	}
 	e.take(func(other cause.Cause) bool { return other == c.Cause })
-	f.Summary = percent(e.share(c)) + " of " + what + "." + ended(c)
+	f.Summary = percent(e.share(c)) + " of " + what + "."
 	f.onset = e.onsetOf(c, errorShare)
 	e.add(f, weightOfErrors, e.share(c))
+}
+
+// describeSharing names the namespace that takes most of a tenant's limit, if the client sees several.
+func (e *examination) describeSharing(f *Finding) string {
+	tenant := nsname.Parse(e.Storage).Tenant
+	var busiest string
+	var most, all float64
+	for _, ns := range e.service.Namespaces {
+		if nsname.Parse(ns.Storage).Tenant != tenant {
+			continue
+		}
+		requests := float64(ns.Traffic.Reads + ns.Traffic.Writes) // each gets about the same share of what it asks for
+		all += requests
+		if requests > most {
+			busiest, most = ns.Name, requests
+		}
+	}
+	if tenant == "" || most == all {
+		return ""
+	}
+	f.Advice = "Give " + busiest + " a rate-limit of its own to protect the others, or have the operator raise the plan's limit."
+	return fmt.Sprintf(". The tenant's namespaces share it, and %s takes %s", busiest, percent(most/all))
 }
 
 // mostShare is the share of reads from which something that can be normal is reported, even if it is not new.
@@ -170,23 +188,24 @@ func (e *examination) findAnswers() {
 		code, what string
 		figure     figure
 		hasStatus  func(int) bool
+		abnormal   float64 // share
 	}{
-		{"not-found", `"not found"`, notFoundShare, httpvalue.IsNotFound},
-		{"reads-refused", "a response with status 401, 402, 403 or 429", refusedShare, httpvalue.IsRefusal},
+		{"not-found", `"not found"`, notFoundShare, httpvalue.IsNotFound, 1}, // most keys of a deny list do not exist
+		{"reads-refused", "a response with status 401, 402, 403 or 429", refusedShare, httpvalue.IsRefusal, mostShare},
 	} {
 		t := e.trend(answer.figure)
-		if isMost := t.now >= mostShare && e.Engine != ""; !t.isWorse && !isMost {
+		if isMost := t.now >= answer.abnormal && e.Engine != ""; !t.isWorse && !isMost {
 			continue
 		}
 		loaded := e.take(func(c cause.Cause) bool { return answer.hasStatus(statusOf(c)) })
 		unstored := e.take(is(cause.Setting.With("absent-ttl")))
-		e.take(is(cause.Expired.With(cause.TTLOfError.Subject())))
+		e.take(is(cause.Expired.With(cause.TTLOfNotFound.Subject())))
 		if e.has("origin-fails", "origin-refuses") { // which has the figure as evidence
 			continue
 		}
 		f := Finding{Code: answer.code, Evidence: []string{t.evidence(), e.clientErrors(), e.mostMissed()}, suspects: ofAny, isCached: true}
 		f.Summary = fmt.Sprintf("%s of reads get %s.", percent(t.now), answer.what)
-		f.onset = e.onsetOf(cmp.Or(loaded, unstored, e.storedErrors()), answer.figure)
+		f.onset = e.onsetOf(cmp.Or(loaded, unstored, e.recorded(cause.TTLOfNotFound)), answer.figure)
 		if unstored.N > 0 {
 			f.Evidence = append(f.Evidence, "Each of them calls the loader, because absent-ttl is off.")
 		} else if e.hitRatio > 1-t.now/2 && e.Engine != "" {
@@ -196,10 +215,10 @@ func (e *examination) findAnswers() {
 	}
 }
 
-// storedErrors returns the reads that have stored "not found" or an error response.
-func (e *examination) storedErrors() cause.Count {
+// recorded returns a cause as it was counted, whether or not a finding has taken it.
+func (e *examination) recorded(why cause.Cause) cause.Count {
 	for _, c := range e.Causes {
-		if c.Cause == cause.TTLOfError && c.Healthy != 0 && e.trend(notFoundShare).onset.after.Unix() <= c.First {
+		if c.Cause == why {
 			return c
 		}
 	}

@@ -42,7 +42,7 @@ func perLoad(of fleet.Measures, m fleet.Measure) float64 {
 
 var (
 	errorShare    = figure{"Errors", perRead(fleet.Errors), percent, 2, 0.01}
-	refusedShare  = figure{"Refusals of origins", perRead(fleet.Refusals), percent, 2, 0.1}
+	refusedShare  = figure{"Responses that refuse the request", perRead(fleet.Refusals), percent, 2, 0.1}
 	notFoundShare = figure{"Not found", perRead(fleet.NotFound), percent, 2, 0.2}
 	missShare     = figure{"Not hits", perRead(fleet.Misses), percent, 1.5, 0.1}
 	redisShare    = figure{"Hits from memory", func(p *fleet.Period) float64 {
@@ -131,7 +131,7 @@ func (ns *Namespace) figures() (all []Figure) {
 	for _, f := range figures {
 		if t := ns.trend(f); t.isWorse {
 			all = append(all, Figure{f.name, f.text(t.now), f.text(t.before)})
-		} else if !math.IsNaN(t.now) {
+		} else if t.now > 0 || t.now == 0 && f.name != refusedShare.name { // which only routes count
 			all = append(all, Figure{Name: f.name, Now: f.text(t.now)})
 		}
 	}

@@ -39,7 +39,7 @@ func (e *examination) findMisses() {
 		if what == "" || share < minShare && !explainsFall {
 			continue
 		}
-		f.Summary = percent(share) + " of reads " + what + "." + f.Summary + ended(c)
+		f.Summary = percent(share) + " of reads " + what + "." + f.Summary
 		if statusOf(c.Cause) != 0 {
 			e.add(f, weightOfAnswers, share)
 		} else {
@@ -67,11 +67,10 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 	case cause.Variant:
 		f.Code = "variants"
 		f.Evidence = []string{"A header does so if the origin's Vary or the route's vary names it, or if the origin states no lifetime."}
-		f.Advice = "Have the origin state a lifetime, and name in Vary only what its responses depend on."
 		return "miss, because each of the many values of the header " + subject + " selects another variant", minCost
 	case cause.Unfilled:
 		f.Code = "unfilled"
-		return "find no entry, and load none", mostShare
+		return "find no entry, and nothing fills it", mostShare
 	case cause.Reloaded:
 		f.Code = "reloads"
 		return "call the loader because the client asks for that, as with Cache-Control: no-cache", minCost
@@ -154,7 +153,7 @@ func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float
 	f.suspects = ofSettings
 	if !simulated.Responses.AllEqual() {
 		if simulated.Responses.Unequal > 0 {
-			f.Evidence = append(f.Evidence, "Their responses differ too, so it must stay in the key.")
+			f.Evidence = append(f.Evidence, "Their responses are not all equal in status, headers and body, or some values recur, so it must stay in the key.")
 		}
 		return mostShare
 	}
@@ -165,6 +164,7 @@ func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float
 	f.Evidence = []string{"Their whole responses were equal in all of " + plural(simulated.Responses.Equal, "comparison") + "."}
 	if slices.ContainsFunc(names, func(name string) bool { return !keystats.IsWellKnownParameter(name) }) {
 		f.Evidence = append(f.Evidence, "Other values could still select other responses, as those of a search do.")
+		f.Advice = "Find out whether the origin reads it. Only if it never does, use " + change + "."
 		return minCost
 	}
 	f.PredictedHitRatio = new(min(e.hitRatio+gain, 0.99))
@@ -175,9 +175,8 @@ func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float
 // describeExpiries takes the subject of cause.Missing.
 func (e *examination) describeExpiries(f *Finding, source string) {
 	f.Code = "ttl-too-short"
-	if ttl, age := e.details.Expiries.Typical(); age > 0 {
-		f.Evidence = []string{fmt.Sprintf("Their TTL is about %s, and the read that finds one expired comes about %s after its load.",
-			duration(ttl.Seconds()), duration(age.Seconds()))}
+	if ttl := e.details.ExpiredTTL; ttl > 0 {
+		f.Evidence = []string{"The last of them had a TTL of " + duration(ttl.Seconds()) + "."}
 	}
 	const condition = "If values may be older, "
 	switch cause.Missing.With(source) {
@@ -190,10 +189,13 @@ func (e *examination) describeExpiries(f *Finding, source string) {
 	case cause.TTLOfResponse:
 		f.Summary = " Their TTL is the lifetime of each response."
 		f.Advice = condition + "give the responses a longer max-age in Cache-Control."
+	case cause.TTLOfAge:
+		f.Summary = " The responses arrive with an Age or a Date that takes most of their lifetime."
+		f.Advice = "Check the origin's clock, and any cache in front of it."
 	case cause.TTLOfInput:
 		f.Summary = " They expire with the keys of other namespaces that their loader reads."
-	case cause.TTLOfError:
-		f.Summary = ` They are a cached "not found" or another error.`
+	case cause.TTLOfNotFound:
+		f.Summary = ` They are a cached "not found".`
 	}
 }
 

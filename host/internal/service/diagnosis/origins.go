@@ -68,6 +68,9 @@ func (e *examination) findOriginFailure(o *fleet.Origin) {
 			f.Evidence = append(f.Evidence, t.evidence())
 			if t.now-t.before > affected+minCost {
 				f.isCached = true
+				if answer.name == notFoundShare.name {
+					f.Advice += ` Have the loader fail for that response, instead of returning "not found".`
+				}
 				f.Evidence = append(f.Evidence, cachedAnswers)
 			}
 			affected = max(affected, t.now-t.before)

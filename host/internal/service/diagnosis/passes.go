@@ -46,12 +46,7 @@ func (e *examination) describeCredentials(f *Finding) {
 	} else if e.ShowKeys {
 		f.Evidence = []string{"Their cookies include " + quoted(cookies) + "."}
 	}
-	var patterns, paths []string
-	for _, cookie := range cookies {
-		if pattern := keystats.AnalyticsCookie(cookie.Text); pattern != "" {
-			patterns = append(patterns, pattern)
-		}
-	}
+	var paths []string
 	for _, name := range slices.Sorted(maps.Keys(e.details.Directories)) {
 		if e.details.Directories[name] == keystats.Asset && len(paths) < maxNamed {
 			paths = append(paths, "/"+keytext.Display(name)+"/")
@@ -59,10 +54,9 @@ func (e *examination) describeCredentials(f *Finding) {
 	}
 	switch compared := e.details.Analytics; {
 	case !e.ShowKeys:
-	case patterns != nil && compared.AllEqual():
-		slices.Sort(patterns)
-		f.Evidence = append(f.Evidence, "Clients with only analytics cookies got equal responses in all of "+plural(compared.Equal, "comparison")+".")
-		f.Advice = "Add " + yamlList(slices.Compact(patterns)) + " to the route's cookies.ignore (--ignore-cookie)."
+	case compared.AllEqual():
+		f.Evidence = append(f.Evidence, "Clients with only analytics cookies got equal cacheable responses in all of "+plural(compared.Equal, "comparison")+".")
+		f.Advice = "Add " + yamlList(e.details.AnalyticsCookies) + " to the route's cookies.ignore (--ignore-cookie)."
 	case paths != nil:
 		f.Evidence = append(f.Evidence, "All responses below "+enumerate(paths)+" were scripts, styles, fonts or images with a lifetime.")
 		f.Advice = "If the origin serves them without a sign-in, add a route with credentials: strip for " + enumerate(paths) +

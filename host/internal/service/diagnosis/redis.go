@@ -88,10 +88,22 @@ func (r *Redis) finding() *Finding {
 	}
 	f := &Finding{
 		Code:     "redis-full",
-		Summary:  "Redis is almost full, and refuses writes when it is.",
+		Summary:  "Redis is " + percent(float64(r.UsedBytes)/float64(r.MaxBytes)) + " full, and refuses writes at its limit.",
 		Evidence: []string{r.state()},
 		Advice:   "Raise Redis's maxmemory, or lower storage.max-bytes of the largest namespaces.",
 		Severity: severityWarning,
+	}
+	var stored int64
+	for _, o := range r.Largest {
+		stored += o.Bytes
+	}
+	if float64(stored) < fillerShare*r.used() {
+		f.Advice = "Raise Redis's maxmemory, or find what fills it with redis-cli --memkeys."
+		if r.Largest == nil {
+			f.Evidence = append(f.Evidence, "The data may be another application's. cocache measures its own only with tenants or a storage quota.")
+		} else {
+			f.Summary += " The last scan found only " + size(stored) + " in cocache's namespaces, so the rest may be another application's."
+		}
 	}
 	others := r.Largest
 	if found {
@@ -169,7 +181,7 @@ func (e *examination) findRedisTrouble() {
 		weight, share = weightOfDelays, 1-float64(t.MemoryHits)/requests
 	}
 	effect(isNotable(bypassed.N, e.requests), "redis-bypassed",
-		percent(e.share(bypassed))+" of reads call the loader without a fill, because Redis fails or refuses writes."+ended(bypassed))
+		percent(e.share(bypassed))+" of reads call the loader without a fill, because Redis fails or refuses writes.")
 
 	full := e.service.Redis.finding()
 	evicts := slices.ContainsFunc(e.causes, func(c cause.Count) bool { return c.Cause == cause.Evicted && e.share(c) >= minFaultCost })

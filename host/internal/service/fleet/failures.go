@@ -13,6 +13,9 @@ import (
 // maxFailingSeries limits the namespaces in FailureMetrics.
 const maxFailingSeries = 20
 
+// minRefusals keeps single ones from raising an alert.
+const minRefusals = 3
+
 var failedShareDesc = prometheus.NewDesc("cocache_failed_reads_ratio",
 	"Share of a namespace's reads or route responses that failed on this instance in the last minute. It "+
 		"names the 20 namespaces with the highest shares above 0, including those in _other.",
@@ -20,7 +23,7 @@ var failedShareDesc = prometheus.NewDesc("cocache_failed_reads_ratio",
 
 var refusedShareDesc = prometheus.NewDesc("cocache_origin_refusals_ratio",
 	"Highest share of its requests that one of a namespace's origins answered with 401, 402, 403 or 429, on this "+
-		"instance in the last minute. It names the 20 namespaces with the highest shares above 0.",
+		"instance in the last minute. It names the 20 namespaces with the highest shares, from 3 refusals on.",
 	[]string{"cocache_namespace"}, nil)
 
 // FailureMetrics names the failing namespaces of this instance. The other metrics add up all but the
@@ -41,7 +44,7 @@ func (c failureCollector) Collect(out chan<- prometheus.Metric) {
 			failed[nsname.Parse(n.Name).String()] = n.FailedShare()
 		}
 		for _, o := range n.Origins {
-			if o.Refusals > 0 {
+			if o.Refusals >= minRefusals {
 				name := nsname.Parse(n.Name).String()
 				refused[name] = max(refused[name], float64(o.Refusals)/float64(o.Requests()))
 			}

@@ -3,6 +3,8 @@ package origins
 import (
 	"context"
 	"errors"
+	"net/http"
+	"time"
 
 	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/loader"
@@ -53,4 +55,16 @@ func annotate(ctx context.Context, call *outbound.Call, err error) error {
 		return call.Annotate(err)
 	}
 	return call.Blame(err)
+}
+
+// Passes counts the requests that routes pass on outside a load. An origin that refuses their credentials refuses
+// its own client and not the cache, so that counts like any other 4xx.
+type Passes struct{ *Meter }
+
+// Request implements outbound.Recorder.
+func (p Passes) Request(origin string, outcome outbound.Outcome, took time.Duration) {
+	if outcome == http.StatusUnauthorized || outcome == http.StatusForbidden {
+		outcome = http.StatusBadRequest
+	}
+	p.Meter.Request(origin, outcome, took)
 }

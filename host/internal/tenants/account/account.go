@@ -87,6 +87,14 @@ func SettingOf(err error) string {
 	return ""
 }
 
+// LimitOf is SettingOf with the setting's value.
+func LimitOf(err error) string {
+	if e, ok := errors.AsType[*rateError](err); ok {
+		return fmt.Sprint(SettingOf(e), " = ", e.perSecond)
+	}
+	return ""
+}
+
 func take(from *tenant.Quota, n int, setting string, perSecond int) error {
 	if err := from.Take(n); err != nil {
 		return &rateError{cause: err, setting: setting, perSecond: perSecond}
