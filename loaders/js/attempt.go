@@ -16,6 +16,7 @@ import (
 // A call that fails because of the calls it shares an instance with is run again: first among
 // fewer calls, then alone. A call that fails alone is at fault itself. An attempt that is
 // displaced from a shared worker does not count, and the following ones run in dedicated workers.
+// Nor does one count that is displaced by a missing feature, and the following ones get fresh state.
 const (
 	sharedAttempts = 2
 	maxAttempts    = 4
@@ -119,7 +120,9 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		}
 		l.noteRerun(ctx, a, err)
 		fullHeap = a.fullHeap
-		if a.dedicated == dedicated {
+		if !c.Fresh && errors.Is(err, guest.ErrDisplacedByGap) {
+			c.Fresh = true
+		} else if a.dedicated == dedicated {
 			n++
 		}
 		if dedicated, evicted = a.dedicated, (time.Time{}); a.shared && a.activity == guest.Computing {

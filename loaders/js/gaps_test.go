@@ -10,7 +10,7 @@ import (
 )
 
 // memoizingLibrary remembers that Intl has failed, and then formats every number without it.
-const memoizingLibrary = `let broken
+const memoizingLibrary = `"use no fallbacks"; let broken
 	function format(locale) {
 		try { if (!broken) return (1.5).toLocaleString(locale) } catch { broken = true }
 		return "fallback"
@@ -33,6 +33,27 @@ func TestPooledStateKeepsNoFallback(t *testing.T) {
 		expectLoad(t, l, "en", "1.5")
 		close(b.opened)
 		concurrent.Wait()
+	})
+}
+
+func TestCallDisplacedByGapRerunsWithFreshState(t *testing.T) {
+	const source = memoizingLibrary + `let calls = 0
+	export async function load(key, ctx) {
+		calls++
+		format(key)
+		if (key !== "en") await ctx.get("barrier", key)
+		return String(calls)
+	}`
+	withPooled(t, source, func(t *testing.T, l js.Loader, b *barrier) {
+		var concurrent sync.WaitGroup
+		concurrent.Go(func() { expectLoad(t, l, "de", "1") })
+		b.awaitReads(t, 1)
+		concurrent.Go(func() { expectError(t, l, "cs", czechGap) })
+		b.awaitReads(t, 1)
+		expectLoad(t, l, "en", "1") // it starts the next pooled state, although "cs" has not ended
+		close(b.opened)
+		concurrent.Wait()
+		expectLoad(t, l, "en", "2")
 	})
 }
 

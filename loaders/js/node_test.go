@@ -115,7 +115,7 @@ func TestThenablesNeverGetAnotherContextsStore(t *testing.T) {
 			await Promise.allSettled(all)
 		}
 		return [counts.wrong, counts.own > 10 * counts.refused]`
-	l := open(t, js.Spec{Name: "a.js", Source: []byte("'use fallbacks'; export async function load() {" + body + "}"), Isolation: js.Trusted})
+	l := open(t, js.Spec{Name: "a.js", Source: []byte("export async function load() {" + body + "}"), Isolation: js.Trusted})
 	expectLoad(t, l, "k", "[0,true]")
 }
 

@@ -68,8 +68,7 @@ func TestSubtleAgreesWithNode(t *testing.T) {
 }
 
 func TestSubtleEdgeCases(t *testing.T) {
-	run := subtleInWorker(t, `"use fallbacks" // it reports the errors that it catches
-		export async function load(expression) {
+	run := subtleInWorker(t, `export async function load(expression) {
 		const s = crypto.subtle, b = (n) => new Uint8Array(n)
 		const hs = { name: "HMAC", hash: "SHA-256" }, es = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" }
 		const rs = { name: "RSA-PSS", hash: "SHA-256", publicExponent: new Uint8Array([1, 0, 1]) }

@@ -36,7 +36,7 @@ const (
 
 func fail(name, format string, args ...any) error { return &Error{name, fmt.Sprintf(format, args...)} }
 
-// GapError is a NotSupportedError for input that Node.js accepts.
+// GapError marks the refusal of input that Node.js accepts.
 type GapError struct{ error }
 
 func (e GapError) Unwrap() error { return e.error }

@@ -75,6 +75,8 @@ func (k *Key) kdf(p Params, bits *int) ([]byte, error) {
 		return nil, p.missing("salt and iterations")
 	case max(len(p.Salt), len(p.Info)) > maxKDFInput:
 		return nil, gap("salt and info are limited to %d bytes", maxKDFInput)
+	case !isHKDF && bits != nil && *bits%8 == 0 && *bits > maxSecretBits:
+		return nil, GapError{fmt.Errorf("the length must be a multiple of 8 up to %d", maxSecretBits)}
 	case bits == nil || *bits%8 != 0 || *bits > maxSecretBits:
 		return nil, fmt.Errorf("the length must be a multiple of 8 up to %d", maxSecretBits)
 	case *bits == 0:

@@ -37,7 +37,11 @@ func Import(format string, data []byte, p Params, extractable bool, usages []str
 		err = k.checkMaterial(p)
 	}
 	if err != nil {
-		return nil, fail(dataError, "invalid %s key for %s: %v", format, k.alg.name, err)
+		invalid := fail(dataError, "invalid %s key for %s: %v", format, k.alg.name, err)
+		if _, ok := errors.AsType[GapError](err); ok {
+			invalid = GapError{invalid}
+		}
+		return nil, invalid
 	}
 	return k, k.checkUsages()
 }
@@ -138,7 +142,7 @@ func (k *Key) checkMaterial(p Params) error {
 	switch public := k.public.(type) {
 	case *rsa.PublicKey:
 		if bits := public.N.BitLen(); bits < minRSABits || bits > maxRSABits {
-			return fmt.Errorf("the modulus has %d bits; %d to %d are supported", bits, minRSABits, maxRSABits)
+			return GapError{fmt.Errorf("the modulus has %d bits; %d to %d are supported", bits, minRSABits, maxRSABits)}
 		}
 		matches = k.alg.family == familyRSA
 	case *ecdsa.PublicKey:

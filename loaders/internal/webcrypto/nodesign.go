@@ -24,8 +24,11 @@ var nodeHashes = map[string]crypto.Hash{
 	"sha3-224": crypto.SHA3_224, "sha3-256": crypto.SHA3_256, "sha3-384": crypto.SHA3_384, "sha3-512": crypto.SHA3_512,
 }
 
-// otherHashes are parts of the names that only Node or workerd know.
-var otherHashes = []string{"blake2", "dsa", "md4", "md5-", "pkcs1", "ripemd", "rmd160", "sha1-2", "shake", "sm3", "ssl3"}
+// otherHashes are the reduced names that only Node or workerd know.
+var otherHashes = strings.Fields(`blake2b512 blake2s256 dsa-sha dsa-sha1 ecdsa-with-sha1 md4 md5-sha1 ripemd ripemd160
+	ripemd-160 ripemd160withrsa rmd160 sha1-2 shake128 shake256 shake-128 shake-256 sm3 ssl3-md5 ssl3-sha1
+	id-rsassa-pkcs1-v1_5-with-sha3-224 id-rsassa-pkcs1-v1_5-with-sha3-256
+	id-rsassa-pkcs1-v1_5-with-sha3-384 id-rsassa-pkcs1-v1_5-with-sha3-512`)
 
 // hashAliases reduces OpenSSL's other names, such as RSA-SHA256 and SHA-512/256.
 var hashAliases = strings.NewReplacer("rsa-", "", "withrsaencryption", "", "sha-", "sha", "/", "-")
@@ -35,11 +38,12 @@ func NodeHashes() []string { return slices.Sorted(maps.Keys(nodeHashes)) }
 
 // NodeHash returns the hash that Node has under a name.
 func NodeHash(name string) (crypto.Hash, error) {
-	if h, ok := nodeHashes[hashAliases.Replace(strings.ToLower(name))]; ok {
+	reduced := hashAliases.Replace(strings.ToLower(name))
+	if h, ok := nodeHashes[reduced]; ok {
 		return h, nil
 	}
 	newError := fmt.Errorf
-	if slices.ContainsFunc(otherHashes, func(part string) bool { return strings.Contains(strings.ToLower(name), part) }) {
+	if slices.Contains(otherHashes, reduced) {
 		newError = gap
 	}
 	return 0, newError("the hash %.40q is not supported; use one of %s", name, strings.Join(NodeHashes(), ", "))

@@ -124,6 +124,9 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		api.Plugin{Name: "binary-files", Setup: loadBinaryFiles},
 		api.Plugin{Name: "style-sheets", Setup: loadStyleSheets},
 		api.Plugin{Name: "cloudflare", Setup: refuseCloudflareModules})
+	if source, _ := os.ReadFile(file); directiveOf(source) != useFallbacks { // the bundler reports an unreadable file
+		options.Banner = map[string]string{"js": `"` + useNoFallbacks + `";`}
+	}
 	result := api.Build(options)
 	var meta metafile
 	var entryPoint string

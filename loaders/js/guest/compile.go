@@ -33,13 +33,14 @@ const (
 		`loadAll: typeof loadAll === "function" ? loadAll : undefined`
 )
 
-// Program is a compiled script. It holds no state and may be used by many
+// Program is a compiled script. It holds no script state and may be used by many
 // calls at once.
 type Program struct {
 	main     *goja.Program
 	platform *web.Platform
 
-	allowsFallbacks bool
+	directive   string // on fallbacks
+	gapWarnings gapWarnings
 }
 
 // SyntaxError is a script that cannot be compiled.
@@ -75,7 +76,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, allowsFallbacks: fallbackDirective.Match(source)}, nil
+	return &Program{main: main, platform: platform, directive: directiveOf(source)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

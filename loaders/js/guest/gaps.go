@@ -1,41 +1,124 @@
 package guest
 
 // A gap is a feature that Node.js and workerd have and cocache lacks. Libraries catch its exception and continue
-// with other text, which must not be cached. A runtime that has hit a gap therefore gives no more results.
+// with other text, which must not be cached. Under "use no fallbacks", which the bundler adds, a runtime that has hit
+// a gap therefore gives no more results.
 
 import (
+	"cmp"
 	"errors"
+	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
+	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// fallbackDirective matches a script that opts out of that rule. Only comments and other directives may come first.
-var fallbackDirective = regexp.MustCompile(
-	`\A(?:[\s;\x{FEFF}]|(?://|#!).*\n|/\*(?:[^*]|\*+[^*/])*\*+/|["']use \w+["'])*["']use fallbacks["']`)
+const (
+	useFallbacks   = "use fallbacks"
+	useNoFallbacks = "use no fallbacks"
+
+	gapRemedies = `avoid the feature, import a polyfill, or accept fallbacks with "use fallbacks" as the script's first line`
+
+	maxGapWarnings = 16 // per program and minute
+	maxGapFrames   = 16 // enough to get past the platform's own frames
+)
+
+var (
+	// Only comments and other directives may come first.
+	fallbackDirective = regexp.MustCompile(
+		`\A(?:[\s;\x{FEFF}]|(?://|#!).*\n|/\*(?:[^*]|\*+[^*/])*\*+/|["']use \w+["'])*?["'](use (?:no )?fallbacks)["']`)
+	packageDir = regexp.MustCompile(`.*node_modules/(?:@[^/]+/)?[^/]+/`)
+)
+
+// directiveOf returns useFallbacks, useNoFallbacks or the empty string.
+func directiveOf(source []byte) string {
+	if m := fallbackDirective.FindSubmatch(source); m != nil {
+		return string(m[1])
+	}
+	return ""
+}
 
 type gap struct {
 	call    *callState
 	member  string // of Intl, which a polyfill can replace; may be empty
+	prober  string // the package or file whose polyfill would excuse the gap; may be empty
 	message string
 }
 
-// AllowsFallbacks reports whether the script may continue after a gap.
-func (h webHost) AllowsFallbacks() bool { return h.script.Program.allowsFallbacks }
+// gapWarnings limits the warnings of a script that has no directive.
+type gapWarnings struct {
+	mu     sync.Mutex
+	since  time.Time // guarded by mu
+	logged []string  // guarded by mu
+}
 
-// NoteGap records that the current call has hit a gap. It keeps the call's first one for each member.
+func (w *gapWarnings) allow(message string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if time.Since(w.since) >= time.Minute {
+		w.since = time.Now()
+		w.logged = nil
+	}
+	if len(w.logged) == maxGapWarnings || slices.Contains(w.logged, message) {
+		return false
+	}
+	w.logged = append(w.logged, message)
+	return true
+}
+
+// AllowsFallbacks reports whether the script may continue after a gap.
+func (h webHost) AllowsFallbacks() bool { return h.script.Program.directive != useNoFallbacks }
+
+// NoteGap records that the current call has hit a gap. It keeps the call's first one for each member and prober.
 func (h webHost) NoteGap(member, message string) {
-	isSame := func(g gap) bool { return g.call == h.callState && g.member == member }
-	if !h.AllowsFallbacks() && !slices.ContainsFunc(h.gaps, isSame) {
-		h.gaps = append(h.gaps, gap{h.callState, member, loader.Clean(message)})
+	message = loader.Clean(message)
+	if h.AllowsFallbacks() {
+		if p := h.script.Program; p.directive == "" && p.gapWarnings.allow(message) {
+			h.host.Log(h.ctx, slog.LevelWarn, loader.Clean(message+`. A script that continues without it may return a wrong `+
+				`result: begin it with "use no fallbacks" to fail such calls, or with "use fallbacks" to accept them`))
+		}
+		return
+	}
+	prober := h.topLevelCallers()[0]
+	if isLookup := message == "Intl."+member+" is not supported"; !isLookup && !packageDir.MatchString(prober) {
+		prober = ""
+	}
+	if prober == "" {
+		h.retired.Store(true)
+	}
+	isSame := func(g gap) bool { return g.call == h.callState && g.member == member && g.prober == prober }
+	if !slices.ContainsFunc(h.gaps, isSame) {
+		h.gaps = append(h.gaps, gap{h.callState, member, prober, message})
 	}
 }
 
-// NotePolyfill forgets the gaps of a member that the script replaces, because a polyfill tries the original first.
+// NotePolyfill forgets the gaps that a polyfill hit when it tried the member that it now replaces.
 func (h webHost) NotePolyfill(member string) {
-	h.gaps = slices.DeleteFunc(h.gaps, func(g gap) bool { return g.member == member })
+	callers := h.topLevelCallers() // the first may be a helper from another package
+	h.gaps = slices.DeleteFunc(h.gaps, func(g gap) bool {
+		return g.call == h.callState && g.member == member && g.prober != "" && slices.Contains(callers[:], g.prober)
+	})
+}
+
+// topLevelCallers returns the package, or else the file, of the script's innermost frames. They are empty once the
+// top level has ended.
+func (r *run) topLevelCallers() (callers [2]string) {
+	if r.exports.load != nil {
+		return callers
+	}
+	var all []string
+	for _, f := range r.rt.CaptureCallStack(maxGapFrames, nil) {
+		if file := f.Position().Filename; file != "" && !strings.HasSuffix(file, web.Source) {
+			all = append(all, cmp.Or(packageDir.FindString(file), file))
+		}
+	}
+	copy(callers[:], all)
+	return callers
 }
 
 // checkGaps returns the error of a call that has ended with err, which may be nil. A library may have kept its
@@ -51,10 +134,11 @@ func (r *run) checkGaps(c *callState, err error) error {
 	case err != nil && c.ctx.Err() != nil, failed && failure.Limit != "":
 		return err
 	case own < 0:
-		return ErrDisplaced
+		return ErrDisplacedByGap
 	case failed && failure.Kind == loader.Failed && strings.Contains(failure.Message, r.gaps[own].message):
-		return err // the exception was not caught, and has a stack
+		uncaught := *failure // it has a stack
+		uncaught.Message = loader.Clean(failure.Message + "; " + gapRemedies)
+		return &uncaught
 	}
-	return loader.Failf(`%s. The script continued without it, so its result may be wrong: avoid the feature, `+
-		`import a polyfill, or accept such results with "use fallbacks" as the script's first line`, r.gaps[own].message)
+	return loader.Failf("%s. The script continued without it, so its result may be wrong: %s", r.gaps[own].message, gapRemedies)
 }

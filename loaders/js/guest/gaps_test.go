@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 )
+
+const strict = `"use no fallbacks";`
 
 // resultOf returns the value that a script loads, or its error.
 func resultOf(t *testing.T, source string) string {
@@ -76,8 +79,13 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 
 		`await crypto.subtle.generateKey({name: "RSA-PSS", hash: "SHA-256", modulusLength: 2048,
 			publicExponent: Uint8Array.of(3)}, true, ["sign"])`: "publicExponent",
+		`await crypto.subtle.importKey("jwk", {kty: "RSA", e: "AQAB", n: "w".repeat(86)},
+			{name: "RSA-PSS", hash: "SHA-256"}, true, ["verify"])`: "512 bits",
+		`await crypto.subtle.deriveBits({name: "PBKDF2", hash: "SHA-256", salt: new Uint8Array(1), iterations: 1},
+			await crypto.subtle.importKey("raw", new Uint8Array(4), "PBKDF2", false, ["deriveBits"]), 8e5)`: "length",
 	} {
-		expectRefusal(t, catching(expression), name)
+		expectRefusal(t, strict+catching(expression), name)
+		expectResult(t, catching(expression), "caught")
 		expectResult(t, `"use fallbacks";`+catching(expression), "caught")
 	}
 }
@@ -88,10 +96,12 @@ func TestGapsWithoutAnException(t *testing.T) {
 		{`Intl.Collator.supportedLocalesOf(["ja", "en"])`, `"ja"`, "en"},
 		{`Intl.Segmenter ? new Intl.Segmenter().segment("a") : "split"`, "Intl.Segmenter", "split"},
 		{`globalThis.never && (Intl.Locale = 1), "Locale" in Intl`, "Intl.Locale", "false"},
+		{`Intl.Locale ??= "late"`, "Intl.Locale", "late"},
 		{`Intl.Locale = Intl.Locale`, "Intl.Locale", "undefined"},
 		{`Intl.NumberFormat = class {}, (1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
 	} {
-		expectRefusal(t, catching(c.expression), c.name)
+		expectRefusal(t, strict+catching(c.expression), c.name)
+		expectResult(t, catching(c.expression), c.fallback)
 		expectResult(t, `"use fallbacks";`+catching(c.expression), c.fallback)
 	}
 }
@@ -104,11 +114,14 @@ func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
 		`new Intl.DateTimeFormat("en", {timeZone: "Mars/Olympus"})`,
 		`new Intl.RelativeTimeFormat().format(1, "decade")`,
 		`new Intl.Locale("en_US")`,
+		`new Intl.DisplayNames("en")`,
+		`new Intl.DateTimeFormat("en", {timeZone: "+99:99"})`,
+		`node("crypto").createHash("ecdsa-nonsense")`,
 		`node("crypto").createHash("none")`,
 		`node("fs").readFileSync("a")`,
 		`node("child_process").execSync("a")`,
 	} {
-		expectResult(t, catching(expression), "caught")
+		expectResult(t, strict+catching(expression), "caught")
 	}
 }
 
@@ -124,21 +137,36 @@ func TestProbesAndPolyfillsAreNoGaps(t *testing.T) {
 		`Intl.NumberFormat.prototype.formatRange = "own"`:                   "own",
 
 		`((intl) => intl.Locale ?? Object.defineProperty(intl, "Locale", { value: "own" }).Locale)(Intl)`: "own",
-		`(() => { try { Intl.NumberFormat("cs") } catch { return Intl.NumberFormat = "own" } })()`:        "own",
 	} {
-		expectResult(t, catching(expression), want)
+		expectResult(t, strict+"const value = "+expression+";"+catching("value"), want)
 	}
 }
 
-func TestOnlyTheEntryPointAllowsFallbacks(t *testing.T) {
-	dir := t.TempDir()
+func TestGapsInBundles(t *testing.T) {
+	const (
+		probe  = `try { Intl.NumberFormat("cs") } catch {};`
+		assign = `Intl.NumberFormat = "own";`
+		load   = `export const load = () => Intl.NumberFormat`
+	)
+	files := fstest.MapFS{}
 	for name, source := range map[string]string{
 		"allows.ts":  "/*! license */\n// why\n'use strict'\n'use fallbacks'\nimport 'node:os'\n" + catching(`Intl.NumberFormat("cs")`),
 		"imports.ts": `export { load } from "./allows.ts"`,
+		"comment.js": "// 'use fallbacks'\n" + probe + load,
+		"throws.js":  "#!/bin/node\nexport function load() {\n  return Intl.NumberFormat('cs')\n}",
+		"wraps.js":   probe + assign + load,
+		"early.js":   `import "polyfill";` + load,
+		"late.js":    `import "library"; import "polyfill";` + load,
+
+		"node_modules/library/index.js":  probe,
+		"node_modules/polyfill/probe.js": probe,
+		"node_modules/polyfill/index.js": `import "./probe.js";` + assign,
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(source), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		files[name] = &fstest.MapFile{Data: []byte(source)}
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
 	}
 	for _, minify := range []bool{false, true} {
 		bundle := func(name string) string {
@@ -149,7 +177,29 @@ func TestOnlyTheEntryPointAllowsFallbacks(t *testing.T) {
 			return string(script)
 		}
 		expectResult(t, bundle("allows.ts"), "caught")
-		expectRefusal(t, bundle("imports.ts"), `"cs"`)
+		expectResult(t, bundle("early.js"), "own")
+		expectRefusal(t, bundle("throws.js"), "throws.js:3:")
+		for _, name := range []string{"imports.ts", "comment.js", "wraps.js", "late.js"} {
+			expectRefusal(t, bundle(name), `"cs"`)
+		}
 	}
-	expectRefusal(t, "// 'use fallbacks'\n"+catching(`Intl.NumberFormat("cs")`), `"cs"`)
+}
+
+func TestScriptWithoutDirectiveIsWarnedOnce(t *testing.T) {
+	for directive, want := range map[string]int{"": 1, `"use fallbacks";`: 0} {
+		program, err := guest.Compile("a.js", []byte(directive+"const probe = Intl.Locale;"+catching("probe")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		host := &cannedHost{}
+		for range 2 {
+			if _, err := (&guest.Script{Program: program}).Inspect(t.Context(), host, guest.Call{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		log := strings.Join(host.lines, "\n")
+		if strings.Count(log, "Intl.Locale") != want || strings.Count(log, `"use no fallbacks"`) != want {
+			t.Errorf("directive %q: log = %q, want %d warnings", directive, log, want)
+		}
+	}
 }

@@ -67,6 +67,8 @@ type Call struct {
 	Headers map[string]string
 	// URL is that of a fetch handler's request, whose response the caller then has to judge. It may be empty.
 	URL string
+	// Fresh gives the call a runtime of its own, even if the script has pooled state.
+	Fresh bool
 }
 
 // Exports is what a script offers.
@@ -112,6 +114,10 @@ func (s *Script) Run(ctx context.Context, h Host, c Call) (out []loader.Outcome,
 // within runs f in a runtime whose top level has run, until ctx ends, and waits for
 // the operations that the call started.
 func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, entry) error) (err error) {
+	if call.Fresh {
+		s = new(*s)
+		s.Pooled = nil
+	}
 	c := &callState{host: h, call: call, done: make(chan func() error)}
 	c.activity.threshold = s.busyAfter(call)
 	var cancel context.CancelFunc
@@ -134,6 +140,9 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 			r.markBroken()
 			return r.checkGaps(c, err)
 		}
+	}
+	if len(r.gaps) > 0 { // no polyfill can excuse them any more
+		r.retired.Store(true)
 	}
 	c.firstFrame.stores = r.topLevelStores
 	return r.checkGaps(c, f(r, r.exports))

@@ -73,7 +73,8 @@ func (r *run) lock(c *callState) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	err := c.ctx.Err()
-	if err == nil && r.brokenBy != nil && r.brokenBy != c {
+	joinsGap := c.awaited == nil && len(r.gaps) > 0 && r.retired.Load()
+	if err == nil && (joinsGap || r.brokenBy != nil && r.brokenBy != c) {
 		err = ErrDisplaced
 	}
 	if err != nil {

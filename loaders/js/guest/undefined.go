@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
@@ -65,6 +66,9 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 		return nil, err
 	}
 	s := globalScan{file: tree.File, declared: map[string]bool{"arguments": true}, silenced: map[fileVariable]bool{}}
+	for _, member := range web.PolyfilledMembers(code) {
+		s.declared["Intl."+member] = true
+	}
 	syntaxtree.Inspect(tree.Body, s.collectDeclarations)
 	syntaxtree.Inspect(tree.Body, s.collectUses)
 	return s.warnings(), nil
@@ -227,7 +231,11 @@ func (s *globalScan) warnings() []string {
 		at := s.position(use)
 		if v := (fileVariable{at.Filename, name}); !s.silenced[v] {
 			s.silenced[v] = true
-			lines = append(lines, loader.Clean(fmt.Sprintf("%s: global %s is not defined%s", at, name, alternatives[name])))
+			problem := "global " + name + " is not defined" + alternatives[name]
+			if strings.HasPrefix(name, "Intl.") {
+				problem = name + " is not supported"
+			}
+			lines = append(lines, loader.Clean(fmt.Sprintf("%s: %s", at, problem)))
 		}
 	}
 	return truncateDiagnostics(lines)

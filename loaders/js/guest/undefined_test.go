@@ -35,7 +35,8 @@ func TestUndefinedGlobals(t *testing.T) {
 
 func TestMissingMembers(t *testing.T) {
 	for source, want := range map[string]string{
-		"new Intl.Segmenter()":                              "a.js:1:5: global Intl.Segmenter is not defined",
+		"new Intl.Segmenter()":                              "a.js:1:5: Intl.Segmenter is not supported",
+		`Object.assign(Intl, { Locale: 1 }); Intl.Locale()`: "",
 		"new Intl.Collator()":                               "",
 		"Intl.Locale && new Intl.Locale()":                  "",
 		"Intl.Locale = class {}; new Intl.Locale()":         "",

@@ -34,9 +34,9 @@ func gapNatives(r *Realm) members {
 	return members{"noteGap": func(message string) { r.gaps().NoteGap("", message) }}
 }
 
-// polyfilledMembers returns the members of Intl that a script seems to assign or define. A wrong guess can
+// PolyfilledMembers returns the members of Intl that a script seems to assign or define. A wrong guess can
 // cause a refusal, but no wrong result.
-func polyfilledMembers(script string) (names []string) {
+func PolyfilledMembers(script string) (names []string) {
 	if !strings.Contains(script, "Intl") {
 		return nil
 	}

@@ -49,7 +49,7 @@ func NewPlatform() *Platform { return NewPlatformFor("") }
 func NewPlatformFor(script string) *Platform {
 	p := new(*basePlatforms[utcGlobals() != nil]())
 	p.patterns = &patternCache{}
-	p.polyfilled = polyfilledMembers(script)
+	p.polyfilled = PolyfilledMembers(script)
 	for _, part := range parts() {
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
 			part.detect != nil && part.detect(script) {

@@ -37,7 +37,7 @@ var validOption = lazyRegexp(`^(style=unit|currencyDisplay=name|currencySign=acc
 	`roundingIncrement=([125]0{0,3}|250{0,2})|roundingPriority=(more|less)Precision|trailingZeroDisplay=stripIfInteger|` +
 	`useGrouping=false|caseFirst=(upper|lower)|timeZoneName=(short|long)Generic|dayPeriod=(narrow|short|long)|` +
 	`(calendar|collation|numberingSystem)=[[:alnum:]]{3,8}(-[[:alnum:]]{3,8})*|` +
-	`timeZone=([+-]\d\d(:?\d\d)?|[A-Z]{2}T|SystemV/\w+))$`)
+	`timeZone=([+-]([01]\d|2[0-3])(:?[0-5]\d)?|[A-Z]{2}T|SystemV/\w+))$`)
 
 // optionError returns err, marked as unsupported if the option's value is valid.
 func optionError(name, value string, err error) error {

@@ -1,7 +1,7 @@
 // Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat.
 //
 // What is missing looks present and refuses when it is used, because many packages test for more than they use.
-// It is absent for a script that has a polyfill for it, or that allows fallbacks.
+// It is absent for a script that has a polyfill for it, or that lacks the directive "use no fallbacks".
 
 /**
  * @typedef {{type: string, value: string}} Part
@@ -177,8 +177,15 @@ function locale(tag, options) {
   return { toString: options === undefined ? () => name : refusal("Locale", "Locale with options") };
 }
 
+/** @param {unknown} locales @param {unknown} options */
+function displayNames(locales, options) {
+  if (Object(options).type === undefined) throw new TypeError("Intl.DisplayNames needs the option type");
+  return getCanonicalLocales(locales);
+}
+
 /** @param {string} member */
 function standIn(member) {
+  if (member === "DisplayNames") return service(member, displayNames, null, []);
   if (member === "Locale") return service(member, locale, null, ["toString"]);
   return refused[member] ? service(member, getCanonicalLocales, null, []) : refusal(member);
 }

@@ -21,6 +21,7 @@ const (
 	displaced
 	other
 	ofNetwork
+	displacedByGap
 )
 
 // failure is an error taken apart.
@@ -44,6 +45,8 @@ func takeApart(err error) failure {
 		return failure{sort: ofSyntax, syntax: *syntax}
 	case errors.As(err, &network):
 		return failure{sort: ofNetwork, text: err.Error()}
+	case errors.Is(err, guest.ErrDisplacedByGap):
+		return failure{sort: displacedByGap}
 	case errors.Is(err, guest.ErrDisplaced):
 		return failure{sort: displaced}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -62,6 +65,8 @@ func (f failure) err() error {
 		return &e
 	case displaced:
 		return guest.ErrDisplaced
+	case displacedByGap:
+		return guest.ErrDisplacedByGap
 	case stopped:
 		return context.Canceled
 	case other:
@@ -79,7 +84,7 @@ func (c *coder) failure(err *error) {
 	}
 	number(c, &f.sort)
 	switch f.sort {
-	case none, stopped, displaced:
+	case none, stopped, displaced, displacedByGap:
 	case ofLoader:
 		c.loaderError(&f.loader)
 	case ofSyntax:

@@ -178,6 +178,7 @@ func (m *Call) code(c *coder) {
 	m.Deadline = time.UnixMilli(deadline)
 	c.flag(&m.Batch)
 	c.flag(&m.Derive)
+	c.flag(&m.Fresh)
 	list(c, &m.Requests, func(r *loader.Request) {
 		c.text(&r.Key)
 		c.uint(&r.PreviousVersion)
