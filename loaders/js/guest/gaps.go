@@ -33,6 +33,7 @@ var (
 	fallbackDirective = regexp.MustCompile(
 		`\A(?:[\s;\x{FEFF}]|(?://|#!).*\n|/\*(?:[^*]|\*+[^*/])*\*+/|["']use \w+["'])*?["'](use (?:no )?fallbacks)["']`)
 	packageDir = regexp.MustCompile(`.*node_modules/(?:@[^/]+/)?[^/]+/`)
+	scopeDir   = regexp.MustCompile(`.*node_modules/@[^/]+/`)
 )
 
 // directiveOf returns useFallbacks, useNoFallbacks or the empty string.
@@ -46,7 +47,7 @@ func directiveOf(source []byte) string {
 type gap struct {
 	call    *callState
 	member  string // of Intl, which a polyfill can replace; may be empty
-	prober  string // the package or file whose polyfill would excuse the gap; may be empty
+	prober  string // the npm scope, package or file whose polyfill would excuse the gap; may be empty
 	message string
 }
 
@@ -85,7 +86,9 @@ func (h webHost) NoteGap(member, message string) {
 		return
 	}
 	prober := h.topLevelCallers()[0]
-	if isLookup := message == "Intl."+member+" is not supported"; !isLookup && !packageDir.MatchString(prober) {
+	if isLookup := message == "Intl."+member+" is not supported"; isLookup {
+		prober = cmp.Or(scopeDir.FindString(prober), prober) // FormatJS spreads a polyfill over several packages
+	} else if !packageDir.MatchString(prober) {
 		prober = ""
 	}
 	if prober == "" {
@@ -101,7 +104,8 @@ func (h webHost) NoteGap(member, message string) {
 func (h webHost) NotePolyfill(member string) {
 	callers := h.topLevelCallers() // the first may be a helper from another package
 	h.gaps = slices.DeleteFunc(h.gaps, func(g gap) bool {
-		return g.call == h.callState && g.member == member && g.prober != "" && slices.Contains(callers[:], g.prober)
+		isProber := func(caller string) bool { return strings.HasPrefix(caller, g.prober) }
+		return g.call == h.callState && g.member == member && g.prober != "" && slices.ContainsFunc(callers[:], isProber)
 	})
 }
 
