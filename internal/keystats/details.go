@@ -12,7 +12,7 @@ type details struct {
 
 	read, missed, changed               topList
 	missedTags, changedTags, blamedTags topList
-	cookies                             topList
+	cookies, failed, unknown            topList
 
 	prefixes    []prefixChange // oldest first
 	expiredTTL  time.Duration
@@ -36,7 +36,7 @@ func (d *details) advance(p periodEnd) *Details {
 	}{
 		{&d.read, &s.Keys.Read}, {&d.missed, &s.Keys.Missed}, {&d.changed, &s.Keys.Invalidated},
 		{&d.missedTags, &s.Tags.Missed}, {&d.changedTags, &s.Tags.Invalidated}, {&d.blamedTags, &s.MissesByTag},
-		{&d.cookies, &s.Cookies},
+		{&d.cookies, &s.Cookies}, {&d.failed, &s.FailedKeys}, {&d.unknown, &s.NewKeys},
 	} {
 		*pair.to = pair.from.top(p.listLength, d.seconds)
 		pair.from.decay(p.decay)

@@ -117,6 +117,18 @@ func (n *Namespace) Loaded(l Load) {
 	}
 }
 
+// Failed counts a load that has failed.
+func (n *Namespace) Failed(key string) {
+	if n == nil {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if d := n.ensureDetails(); d != nil {
+		d.failed.add(n.keys.hash(key), key, 1)
+	}
+}
+
 func (n *Namespace) missed(l *Load, hash uint64, at instant) {
 	n.events += missWeight
 	f := &n.keys
@@ -147,6 +159,8 @@ func (n *Namespace) missed(l *Load, hash uint64, at instant) {
 	switch {
 	case cause == CauseInvalidated && tagChanged > last.loaded:
 		d.blamedTags.add(f.hash(tag), tag, 1)
+	case cause == CauseUnknown && l.TTL > 0:
+		d.unknown.add(hash, l.Key, 1)
 	case cause == CauseExpired && last.loaded != 0:
 		d.expiredTTL = last.expires.sub(last.loaded)
 	}

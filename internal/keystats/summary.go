@@ -25,6 +25,8 @@ type Details struct {
 	Tags Ranking `json:"tags,omitzero"`
 	// ExpiredTTL is that of the last key that missed because it had expired.
 	ExpiredTTL time.Duration `json:"expiredTTL,omitempty"`
+	FailedKeys List          `json:"failedKeys,omitempty"`
+	NewKeys    List          `json:"newKeys,omitempty"` // to one instance
 	// MissesByTag has the tags whose invalidation caused misses.
 	MissesByTag List `json:"missesByTag,omitempty"`
 	// Parameters has the query parameters that are for tracking, or whose values do not recur.
@@ -94,6 +96,8 @@ func (s Details) plus(t *Details) Details {
 	s.Keys = s.Keys.plus(t.Keys)
 	s.Tags = s.Tags.plus(t.Tags)
 	s.ExpiredTTL = cmp.Or(s.ExpiredTTL, t.ExpiredTTL)
+	s.FailedKeys = s.FailedKeys.merged(t.FailedKeys, sum)
+	s.NewKeys = s.NewKeys.merged(t.NewKeys, sum)
 	s.MissesByTag = s.MissesByTag.merged(t.MissesByTag, sum)
 	s.Parameters = s.Parameters.merged(t.Parameters, sum)
 	s.WithoutParameters = s.WithoutParameters.plus(t.WithoutParameters)

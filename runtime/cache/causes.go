@@ -22,6 +22,8 @@ type causeObserver interface {
 	Cause(cause.Cause)
 	// Queued is told how long a load has waited for a slot.
 	Queued(time.Duration)
+	// Loaded is told the size of a value that is to be stored.
+	Loaded(bytes int)
 }
 
 const storageQuota = "storage.max-bytes"

@@ -16,8 +16,13 @@ func keyStatsOf(o Observer) *keystats.Namespace {
 	return nil
 }
 
-// sampleLoad reports a load that has ended. A failed one is not reported, nor is one that bypassed L1.
+// sampleLoad reports a load that has ended. It skips one that bypassed L1, and reports only the key of one that failed.
 func (l *load) sampleLoad() {
+	if l.Err != nil || httpvalue.IsFailure(httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Status) {
+		l.keyStats.Failed(l.key)
+	} else if l.causes != nil && l.Lookup.Kind == Value && !l.noStore {
+		l.causes.Loaded(len(l.Lookup.Value))
+	}
 	if l.keyStats == nil || l.Err != nil || l.degraded != NotDegraded || l.mode == modeAlone && l.noStore {
 		return
 	}

@@ -48,6 +48,7 @@ type causeCounter struct {
 }
 
 func (c *causeCounter) Cause(why cause.Cause) { c.Add(why) }
+func (*causeCounter) Loaded(int)              {}
 func (*causeCounter) Queued(time.Duration)    {}
 
 func TestEveryWaiterCountsTheCauseOfItsLoad(t *testing.T) {

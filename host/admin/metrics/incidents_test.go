@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/origins"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
@@ -24,7 +25,8 @@ func (incident) Info(context.Context) ([]map[string]string, error) {
 }
 
 func (incident) Samples() iter.Seq[fleet.Sample] {
-	return slices.Values([]fleet.Sample{{Figures: figures.Figures{Reads: map[string]map[string]uint64{"none": {"error": 1}}}}})
+	refusing := []origins.Row{{Counts: origins.Counts{Refusals: 3, Times: [12]uint32{3}}}}
+	return slices.Values([]fleet.Sample{{Origins: refusing, Figures: figures.Figures{Reads: map[string]map[string]uint64{"none": {"error": 1}}}}})
 }
 
 func registerIncidentMetrics(m *metrics.Metrics) {

@@ -146,8 +146,12 @@ func (s *stage) await(t *testing.T, namespace, code string, texts ...string) {
 	p.enter("#token", "operator")
 	p.shows("#problems", texts[:shown]...)
 	p.counts("main b", 0)
+	saveScreenshot(t, code, p.picture)
+}
+
+func saveScreenshot(t *testing.T, name string, picture func() []byte) {
 	if *screenshots != "" {
-		if err := os.WriteFile(filepath.Join(*screenshots, code+".png"), p.picture(), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(*screenshots, name+".png"), picture(), 0o644); err != nil {
 			t.Error(err)
 		}
 	}
@@ -235,6 +239,11 @@ func stageTraffic(t *testing.T, s *stage) {
 		if !strings.HasPrefix(got, "shop/users: ") || !strings.Contains(got, "Tenant shop: ") || strings.Contains(got, "healthy") {
 			t.Error(got)
 		}
+		p := open(t, s.browser, "http://"+s.instances[0].Admin+"/")
+		p.size(1360, 900)
+		p.enter("#token", "operator")
+		p.shows("#problems", "The loader cannot start", "is slow")
+		saveScreenshot(t, "overview", p.picture)
 	})
 	t.Run("metric", func(t *testing.T) {
 		metrics := send(t, s.instances[0].Admin, "GET /metrics", "")

@@ -33,24 +33,25 @@ import (
 // entry is a namespace from the change that adds it until it is closed. A name that is removed
 // and added again gets a new entry.
 type entry struct {
-	registry  *Registry
-	serial    uint64 // unique in this process
-	name      string // the storage name
-	id        nsname.Name
-	kind      policy.Type // empty for a join
-	codec     policy.Codec
-	node      wire.NodeID   // identifies its writes to other instances
-	l1        *l1.Namespace // nil for a join
-	counters  figures.Recorder
-	keyStats  *keystats.Namespace // nil unless it is a cache
-	causes    cause.Counter
-	queued    atomic.Int64 // the time.Duration that loads have waited for slots
-	origins   origins.Meter
-	responses responses
-	passes    httpcache.Passes
-	inflight  *tenant.Inflight
-	log       *slog.Logger
-	closed    chan struct{}
+	registry           *Registry
+	serial             uint64 // unique in this process
+	name               string // the storage name
+	id                 nsname.Name
+	kind               policy.Type // empty for a join
+	codec              policy.Codec
+	node               wire.NodeID   // identifies its writes to other instances
+	l1                 *l1.Namespace // nil for a join
+	counters           figures.Recorder
+	keyStats           *keystats.Namespace // nil unless it is a cache
+	causes             cause.Counter
+	queued             atomic.Int64  // the time.Duration that loads have waited for slots
+	values, valueBytes atomic.Uint64 // that were loaded
+	origins            origins.Meter
+	responses          responses
+	passes             httpcache.Passes
+	inflight           *tenant.Inflight
+	log                *slog.Logger
+	closed             chan struct{}
 
 	// The entry is part of the generations from addedIn up to, but without, removedIn.
 	addedIn   int

@@ -39,6 +39,12 @@ func (o observer) Cause(c cause.Cause) { o.entry.causes.Add(c) }
 // Queued belongs with Cause.
 func (o observer) Queued(took time.Duration) { o.entry.queued.Add(int64(took)) }
 
+// Loaded belongs with Cause.
+func (o observer) Loaded(bytes int) {
+	o.entry.values.Add(1)
+	o.entry.valueBytes.Add(uint64(bytes))
+}
+
 // Refused implements access.RefusalCounter.
 func (v *Version) Refused(setting string) { v.entry.causes.Add(cause.Refused.With(setting)) }
 
@@ -49,5 +55,5 @@ func (v *Version) Causes() cause.Counts { return v.entry.causes.Recent() }
 func (v *Version) Answers() totals.Answers {
 	e := v.entry
 	return totals.Answers{NotFound: e.responses.notFound.Load(), Refusals: e.responses.refusals.Load(),
-		WaitMicroseconds: uint64(time.Duration(e.queued.Load()).Microseconds())}
+		Values: e.values.Load(), ValueBytes: e.valueBytes.Load(), WaitMicroseconds: uint64(time.Duration(e.queued.Load()).Microseconds())}
 }

@@ -28,7 +28,9 @@ var nodeHashes = map[string]crypto.Hash{
 var otherHashes = strings.Fields(`blake2b512 blake2s256 dsa-sha dsa-sha1 ecdsa-with-sha1 md4 md5-sha1 ripemd ripemd160
 	ripemd-160 ripemd160withrsa rmd160 sha1-2 shake128 shake256 shake-128 shake-256 sm3 ssl3-md5 ssl3-sha1
 	id-rsassa-pkcs1-v1_5-with-sha3-224 id-rsassa-pkcs1-v1_5-with-sha3-256
-	id-rsassa-pkcs1-v1_5-with-sha3-384 id-rsassa-pkcs1-v1_5-with-sha3-512`)
+	id-rsassa-pkcs1-v1_5-with-sha3-384 id-rsassa-pkcs1-v1_5-with-sha3-512 blake2b-512 blake2s-256
+	keccak-224 keccak-256 keccak-384 keccak-512 keccak-kmac-128 keccak-kmac-256 keccak-kmac128 keccak-kmac256
+	sha256-192 sha2-224 sha2-256 sha2-256-192 sha2-384 sha2-512 sha2-512-224 sha2-512-256`)
 
 // hashAliases reduces OpenSSL's other names, such as RSA-SHA256 and SHA-512/256.
 var hashAliases = strings.NewReplacer("rsa-", "", "withrsaencryption", "", "sha-", "sha", "/", "-")

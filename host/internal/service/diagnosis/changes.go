@@ -149,5 +149,9 @@ func (e *examination) raise(setting string) string {
 	if nsname.Parse(e.Storage).Tenant != "" {
 		plan = ", which the tenant's plan may set or bound."
 	}
-	return "Raise " + name + cmp.Or(plan, ".")
+	condition := "If that much is intended"
+	if name == "storage.max-bytes" {
+		condition += " and Redis has room"
+	}
+	return condition + ", raise " + name + cmp.Or(plan, ".")
 }

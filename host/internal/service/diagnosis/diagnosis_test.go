@@ -68,9 +68,10 @@ func TestOriginIsComparedWithItsOwnPast(t *testing.T) {
 		return fleet.Measures{fleet.Loads: 10, fleet.LoadSeconds: 10 * seconds}
 	}
 	ns := cacheWith(900, cause.Missing)
-	ns.Origins = []fleet.Origin{{Origin: "steady", Latency: new(fleet.Percentiles)}, {Origin: "slower", Latency: new(fleet.Percentiles)}}
-	ns.Past = []fleet.Period{{Origins: map[string]fleet.Measures{"steady": taking(1.5), "slower": taking(0.01)}}}
-	ns.Present.Origins = map[string]fleet.Measures{"steady": taking(1.5), "slower": taking(0.3)}
+	ns.Origins = []fleet.Origin{{Origin: "steady", Latency: new(fleet.Percentiles)}, {Origin: "slower", Latency: &fleet.Percentiles{P50: 0.3}},
+		{Origin: "long polls", Latency: &fleet.Percentiles{P50: 0.01}}}
+	ns.Past = []fleet.Period{{Origins: map[string]fleet.Measures{"steady": taking(1.5), "slower": taking(0.01), "long polls": taking(0.1)}}}
+	ns.Present.Origins = map[string]fleet.Measures{"steady": taking(1.5), "slower": taking(0.3), "long polls": taking(1.3)}
 	if got := serviceWith(fleet.View{}).Of(ns).Findings; len(got) != 1 || got[0].Summary != "The origin slower is slow." {
 		t.Errorf("got %+v", got)
 	}
@@ -150,6 +151,20 @@ func TestInstanceWithAllErrorsIsNamed(t *testing.T) {
 	ns.Instances = []fleet.Share{{Instance: "good"}, {Instance: "bad"}}
 	ns.Instances[1].Traffic.Reads, ns.Instances[1].Traffic.FailedReads = 500, 500
 	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !strings.Contains(fmt.Sprint(f.Evidence), "instance bad has 100% of the errors") {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestSlowInputIsNamed(t *testing.T) {
+	ns, price := cacheWith(700, cause.Missing), fleet.Namespace{Storage: "price"}
+	price.Name, price.Traffic.MeanLoadSeconds = "price", 1.2
+	ns.Present.Measures[fleet.Loads], ns.Present.Measures[fleet.LoadSeconds] = 10, 12
+	ns.Traffic.LoadLatency = &fleet.Percentiles{P50: 1.2}
+	s := serviceWith(fleet.View{Namespaces: []fleet.Namespace{price}})
+	s.Definition = func(string) config.Namespace {
+		return config.Namespace{Loader: &config.Loader{AllowNamespaces: []string{"price"}}}
+	}
+	if f := s.Of(ns).Findings[0]; !strings.Contains(f.Summary, "reads the namespace price, whose loads take 1.2 s") {
 		t.Errorf("%+v", f)
 	}
 }

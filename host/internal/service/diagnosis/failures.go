@@ -59,9 +59,21 @@ func (e *examination) lastError() string {
 	return "The last error: " + e.LastError.Message
 }
 
+// failingKeys returns "" unless the keys that fail are worth naming, because others do not.
+func (e *examination) failingKeys(failed cause.Count) string {
+	keys := e.details.FailedKeys
+	switch {
+	case !e.ShowKeys || len(keys) == 0 || e.share(failed) >= mostShare:
+		return ""
+	case len(keys) < maxNamed: // a list has room for at least that many
+		return "The only keys that fail are " + quoted(keys) + "."
+	}
+	return "The keys that fail most often are " + quoted(keys) + "."
+}
+
 // failedLoads takes the consequences of failing loads, and describes them. It adds the reads that fail to failed.
 func (e *examination) failedLoads(failed *cause.Count) (evidence []string) {
-	evidence = []string{e.lastError()}
+	evidence = []string{e.failingKeys(*failed), e.lastError()}
 	if rejected := e.take(is(cause.CircuitOpen)); rejected.N > 0 {
 		*failed = failed.Plus(rejected)
 		evidence = append(evidence, "The circuit breaker has opened, so "+percent(e.share(rejected))+" of reads fail without a load.")
@@ -126,7 +138,7 @@ func (e *examination) reportFailure(c cause.Count) {
 		f.Evidence = e.failedLoads(&c)
 	case cause.Timeout:
 		what = "reads time out at " + subject
-		f.Evidence = e.failedLoads(&c)
+		f.Evidence = append(e.failedLoads(&c), e.slowInput(loadTime.of(&e.Present)))
 	case cause.CircuitOpen:
 		what = "reads fail, because failing loads have opened the circuit breaker"
 		f.Evidence = []string{e.lastError()}

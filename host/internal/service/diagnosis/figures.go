@@ -16,7 +16,7 @@ const (
 	minLoads = 3
 )
 
-// figure is a share or a mean duration, of which less is better.
+// figure is a share or a mean, of which less is better.
 type figure struct {
 	name string
 	of   func(*fleet.Period) float64 // NaN without enough events
@@ -57,7 +57,11 @@ var (
 			return math.NaN()
 		}
 		return float64(p.RedisSeconds)
-	}, duration, 3, 0.02}
+	}, duration, 3, 0.04}
+
+	valueSize = figure{"Mean size of a loaded value", func(p *fleet.Period) float64 {
+		return mean(p.Measures[fleet.ValueBytes], p.Measures[fleet.Values], minLoads)
+	}, func(bytes float64) string { return short(bytes/1024) + " KiB" }, 3, 1024}
 )
 
 func originTime(origin string) figure {
@@ -124,7 +128,7 @@ type Figure struct {
 }
 
 func (ns *Namespace) figures() (all []Figure) {
-	figures := []figure{errorShare, refusedShare, notFoundShare, missShare, redisShare, readTime, redisTime, waitTime, loadTime}
+	figures := []figure{errorShare, refusedShare, notFoundShare, missShare, redisShare, readTime, redisTime, waitTime, loadTime, valueSize}
 	for _, o := range ns.Origins {
 		figures = append(figures, originTime(o.Origin))
 	}

@@ -4,8 +4,11 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/internal/cause"
 )
 
@@ -18,8 +21,35 @@ func followsFromDelay(c cause.Cause) bool {
 	return isQueue || is(cause.Timeout, cause.Bypass.With("lease-wait"), cause.Stale.With("soft-timeout"))(c)
 }
 
-func (e *examination) isSlow(t *trend) bool {
-	return t.isWorse || t.now >= slowSeconds && e.Traffic.Reads > 0 && e.hitRatio <= 1-minCost
+// isSlow takes the median too. A few slow requests, such as long polls, raise only the mean. They must be new, and
+// not just missing from the first minute, in which the fills of a cold cache outnumber them.
+func (e *examination) isSlow(t *trend, median float64) bool {
+	if !t.isWorse {
+		return min(t.now, median) >= slowSeconds && e.Traffic.Reads > 0 && e.hitRatio <= 1-minCost
+	}
+	later := Namespace{Present: e.Present, Past: e.Past[1:]}
+	return median >= t.now/2 || later.trend(t.figure).isWorse
+}
+
+// inputs returns the namespaces that the loader may read, as far as the client sees them.
+func (e *examination) inputs() (inputs []fleet.Namespace) {
+	l, tenant := e.definition().Loader, nsname.Parse(e.Storage).Tenant
+	for _, ns := range e.service.Namespaces {
+		if name := nsname.Parse(ns.Storage); l != nil && name.Tenant == tenant && slices.Contains(l.AllowNamespaces, name.Local) {
+			inputs = append(inputs, ns)
+		}
+	}
+	return inputs
+}
+
+// slowInput names one that can explain loads of that length, or returns "".
+func (e *examination) slowInput(seconds float64) string {
+	for _, input := range e.inputs() {
+		if took := input.Traffic.MeanLoadSeconds; took >= seconds/3 {
+			return fmt.Sprintf("The loader reads the namespace %s, whose loads take %s. Run: cocache-run diagnose %[1]s", input.Name, duration(took))
+		}
+	}
+	return ""
 }
 
 // addSlow weighs a finding by the time that readers lose, unless reads fail because of it.
@@ -46,7 +76,7 @@ func (e *examination) findSlowOrigins() {
 		return
 	}
 	for _, o := range e.Origins {
-		if t := e.trend(originTime(o.Origin)); e.isSlow(&t) {
+		if t := e.trend(originTime(o.Origin)); o.Latency != nil && e.isSlow(&t, o.Latency.P50) {
 			e.addSlow(Finding{
 				Code:    "origin-slow",
 				Summary: fmt.Sprintf("The origin %s is slow.", o.Origin),
@@ -62,16 +92,20 @@ func (e *examination) findSlowLoads() {
 	if len(e.findings) > 0 && !e.has("not-found", "reads-refused") { // failing loads take another time than others
 		return
 	}
-	if t := e.trend(loadTime); e.isSlow(&t) {
+	if t := e.trend(loadTime); e.Traffic.LoadLatency != nil && e.isSlow(&t, e.Traffic.LoadLatency.P50) {
 		f := Finding{Code: "loads-slow", suspects: ofCode | ofSettings}
-		f.Summary = fmt.Sprintf("Loads take %s on average, and no origin has become slower.", duration(t.now))
+		f.Summary = strings.TrimSpace("Loads take " + duration(t.now) + " on average. " + e.slowInput(t.now))
+		if l := e.definition().Loader; l != nil && len(l.AllowDatabases) > 0 {
+			f.Evidence = []string{"That includes the loader's SQL queries, and their wait for a connection."}
+		}
 		for _, o := range e.Origins {
 			if seconds := o.Counts().Seconds; seconds > 0 {
-				f.Evidence = append(f.Evidence, fmt.Sprintf("A request to %s takes %s.", o.Origin, duration(float64(seconds)/float64(o.Requests))))
+				f.Evidence = append(f.Evidence, fmt.Sprintf("%s got %s of %s each, for at most %s.",
+					o.Origin, plural(o.Requests, "request"), duration(float64(seconds)/float64(o.Requests)), plural(e.Traffic.Loads, "load")))
 			}
 		}
 		e.addSlow(f, &t)
-	} else if t := e.trend(waitTime); e.isSlow(&t) && !e.misses.isWorse {
+	} else if t := e.trend(waitTime); e.isSlow(&t, t.now) && !e.misses.isWorse {
 		e.addSlow(Finding{
 			Code:     "reads-wait",
 			Summary:  fmt.Sprintf("Reads wait %s on average for a lease, or for a slot of %s.", duration(t.now), e.setting("loads.max-concurrent")),
@@ -88,7 +122,7 @@ func (e *examination) findMemoryMisses() {
 	if len(e.findings) > 0 || !isMost && (!t.isWorse || e.misses.isWorse) {
 		return
 	}
-	f := Finding{Code: "memory-misses", Evidence: []string{t.evidence()}, suspects: ofSettings, onset: t.onset}
+	f := Finding{Code: "memory-misses", Evidence: []string{t.evidence(), e.growth()}, suspects: ofSettings, onset: t.onset}
 	f.Summary = percent(t.now) + " of the hits come from Redis instead of memory."
 	switch local := e.service.Definition(e.Storage).Policy.Local; { // without the defaults of the library
 	case local.Disabled:

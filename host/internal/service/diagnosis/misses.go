@@ -87,7 +87,11 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 			return unstored + "their keys do not exist and absent-ttl is off", minCost
 		}
 		f.Advice = e.raise(subject)
-		return unstored + "they exceed " + e.setting(subject), minFaultCost
+		if subject == "storage.max-bytes" {
+			f.Evidence = []string{e.growth()}
+			return unstored + "the namespace has reached " + e.setting(subject), minFaultCost
+		}
+		return unstored + "their loads exceed " + e.setting(subject), minFaultCost
 	case cause.Bypass:
 		f.Code, f.suspects = "redis-bypassed", ofSettings
 		f.Evidence = []string{bypassReasons[subject]}
@@ -118,6 +122,9 @@ var bypassReasons = map[string]string{
 	"unreadable":           "Redis has other data under their keys, such as the values of a store with the same name.",
 }
 
+// growth returns "" unless values have become larger.
+func (e *examination) growth() string { return new(e.trend(valueSize)).evidence() }
+
 // mostMissed returns "" if the keys are hidden or unknown.
 func (e *examination) mostMissed() string {
 	missed := e.details.Keys.Missed
@@ -129,11 +136,13 @@ func (e *examination) mostMissed() string {
 
 func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float64) {
 	f.Code, f.suspects = "new-keys", 0
-	f.Evidence = []string{e.mostMissed()}
+	if keys := e.details.NewKeys; e.ShowKeys && len(keys) > 0 {
+		f.Evidence = []string{"Examples are " + quoted(keys) + "."}
+	}
 	simulated, parameters := e.details.WithoutParameters, e.details.Parameters
 	gain := e.share(c) * min(simulated.Hits/e.KeyStats.Misses.New, 1)
 	if len(parameters) == 0 || gain < missShare.margin {
-		f.Evidence = append(f.Evidence, "That is temporary if the cache is still filling.")
+		f.Evidence = append(f.Evidence, "That is temporary if the cache is still filling, or while the command warm runs.")
 		return mostShare
 	}
 	var names []string
@@ -207,6 +216,11 @@ func (e *examination) describeInvalidations(f *Finding) {
 		return
 	}
 	f.Evidence = []string{e.mostInvalidated(), e.senders(func(tenantlog.Invalidation) bool { return true })}
+	for _, input := range e.inputs() {
+		if writes := input.Traffic.Writes; writes > 0 && e.definition().Policy.Tags {
+			f.Evidence = append(f.Evidence, fmt.Sprintf("Its values can depend on %s, which had %d writes and invalidations.", input.Name, writes))
+		}
+	}
 }
 
 // mostInvalidated describes the most frequent entry of the log, or returns "" if none stands out.
@@ -224,7 +238,11 @@ func (e *examination) mostInvalidated() string {
 	case e.ShowKeys:
 		what = "The " + most.Kind + ` "` + most.Text + `"`
 	}
-	return fmt.Sprintf("%s was invalidated %d times in %s.", what, most.Count, duration(most.Time.Sub(most.First).Seconds()))
+	what = fmt.Sprintf("%s was invalidated %d times in %s.", what, most.Count, duration(most.Time.Sub(most.First).Seconds()))
+	if strings.Contains(most.Sender, " through route ") {
+		what += " One write through a route can count twice."
+	}
+	return what
 }
 
 func (e *examination) blameTag(f *Finding, blamed keystats.Item) {
@@ -259,7 +277,7 @@ func (e *examination) senders(matches func(tenantlog.Invalidation) bool) string 
 
 func (e *examination) describeEvictions(f *Finding) {
 	f.Code, f.suspects = "evictions", 0
-	f.Evidence = []string{"Redis evicts keys when it is full, and loses them in a restart or a flush.", e.service.Redis.state()}
+	f.Evidence = []string{"Redis evicts keys when it is full, and loses them in a restart or a flush.", e.service.Redis.state(), e.growth()}
 	if e.service.Redis.IsFull() {
 		f.Advice = "Raise Redis's maxmemory, or store less."
 	}

@@ -136,7 +136,7 @@ func (s *Service) outage() *Finding {
 }
 
 // slowRedisSeconds is a slow round trip, even if it has never been faster.
-const slowRedisSeconds = 0.05
+const slowRedisSeconds = 0.1
 
 // slowness is nil unless Redis is slow, or slower than it was for one of the namespaces.
 func (s *Service) slowness(namespaces ...*Namespace) *Finding {
@@ -190,6 +190,7 @@ func (e *examination) findRedisTrouble() {
 	}
 	if root := cmp.Or(e.service.outage(), full, e.service.slowness(e.Namespace)); root != nil {
 		root.ofService = true
+		root.Evidence = append(root.Evidence, e.growth())
 		effects = slices.Insert(effects, 0, *root)
 	}
 	if effects == nil {

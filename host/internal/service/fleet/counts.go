@@ -62,8 +62,8 @@ type activity struct {
 	LoadMicroseconds uint64 `json:"loadMicroseconds,omitempty"`
 }
 
-func (a *activity) sums() [5]*uint64 {
-	return [...]*uint64{&a.LoadMicroseconds, &a.NotFound, &a.Refusals, &a.ReadMicroseconds, &a.WaitMicroseconds}
+func (a *activity) sums() [7]*uint64 {
+	return [...]*uint64{&a.LoadMicroseconds, &a.NotFound, &a.Refusals, &a.ReadMicroseconds, &a.WaitMicroseconds, &a.Values, &a.ValueBytes}
 }
 
 func activityOf(f figures.Figures, answers totals.Answers) activity {

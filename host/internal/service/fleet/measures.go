@@ -26,6 +26,8 @@ const (
 	WaitSeconds
 	Loads
 	LoadSeconds
+	Values
+	ValueBytes
 	measureCount
 )
 
@@ -54,6 +56,8 @@ func measuresOf(a activity) Measures {
 		WaitSeconds: float32(a.WaitMicroseconds/1000) / 1000,
 		Loads:       float32(a.timedLoads()),
 		LoadSeconds: float32(a.LoadMicroseconds) / 1e6,
+		Values:      float32(a.Values),
+		ValueBytes:  float32(a.ValueBytes),
 	}
 }
 

@@ -42,6 +42,9 @@ type Answers struct {
 	Refusals         uint64 `json:"refusals,omitempty"`
 	ReadMicroseconds uint64 `json:"readMicroseconds,omitempty"` // hits in memory are not timed
 	WaitMicroseconds uint64 `json:"waitMicroseconds,omitempty"` // for a lease or a slot
+	// Values were loaded, and had ValueBytes together.
+	Values     uint64 `json:"values,omitempty"`
+	ValueBytes uint64 `json:"valueBytes,omitempty"`
 }
 
 // With completes what routes and slots have counted. A missing key on a route is also a 404, so those are not added.
