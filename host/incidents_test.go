@@ -71,7 +71,9 @@ var incidentsOfMisses = map[string]incident{
 		says: []string{"Only if it never does"}, never: "hit ratio would be"},
 	"old responses":         {before: proxyScene, during: scene{origin: answering(200, "1", lifetime, "Age: 28")}, code: "ttl-too-short", says: []string{"an Age"}},
 	"redirect to a sign-in": {before: proxyScene, during: scene{origin: answering(302, "", "Location: /login")}, code: "reads-refused", never: "max-age"},
-	"deny list":             {before: scene{loader: scriptLoader(`return key === "0" || null`)}},
+	"crawler of missing keys": {before: scene{loader: scriptLoader(`return key < 10 || null`)}, code: "not-found", says: []string{"crawler"},
+		during: scene{request: "GET " + keysPath + "{key}|GET " + keysPath + "{n}"}},
+	"deny list": {before: scene{loader: scriptLoader(`return key === "0" || null`)}},
 	"shorter ttl": {during: scene{settings: "ttl: 1s"}, cause: cause.Expired, code: "ttl-too-short",
 		says: []string{"This began right after a reload", "ttl = 1s", "cocache-run reload"}},
 	"TTL of the code": {

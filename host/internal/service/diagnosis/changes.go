@@ -66,7 +66,7 @@ func (e *examination) blameChange(f *Finding) {
 		if d.Token != "" {
 			what += " by token " + d.Token
 		}
-		undo = fmt.Sprintf("To undo it, run: cocache-run rollback %s %d", e.Name, d.Version-1)
+		undo = fmt.Sprintf("To undo it, run with the scope deploy: cocache-run rollback %s %d", e.Name, d.Version-1)
 		if f.isCached {
 			undo += " --invalidate"
 		}

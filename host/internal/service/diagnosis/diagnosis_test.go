@@ -168,3 +168,14 @@ func TestSlowInputIsNamed(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 }
+
+func TestFewerReadsAreAFaultOnlyWithRefusedTokens(t *testing.T) {
+	for refused, want := range map[float64][]string{0: nil, 2000: {"tokens-refused"}} {
+		ns := cacheWith(700, cause.Missing)
+		ns.KeyStats.Misses.Expired = 1
+		ns.Past = []fleet.Period{minute(2, 3000, 2700)}
+		if got := serviceWith(fleet.View{AuthFailures: refused}).Of(ns).Findings; !slices.Equal(codesOf(got), want) {
+			t.Errorf("with %v refused requests: %+v", refused, got)
+		}
+	}
+}

@@ -116,6 +116,7 @@ func (e *examination) find() []Finding {
 	}
 	e.findSlowOrigins()
 	e.findFailures()
+	e.findLostReaders()
 	e.findAnswers()
 	e.findSlowLoads()
 	e.findMisses()

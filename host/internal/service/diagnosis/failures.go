@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
@@ -122,10 +123,13 @@ func (e *examination) reportFailure(c cause.Count) {
 	var what string
 	switch subject := c.Cause.Subject(); c.Cause.Code() {
 	case cause.LoaderError:
-		what = "reads fail in the loader"
+		what = "reads fail, because their loads do"
 		f.Evidence = e.failedLoads(&c)
 		f.Evidence = append(f.Evidence, e.clientErrors())
-		f.Advice = "For each failure and its stack, run: cocache-run tail " + e.Name
+		f.Advice = "For each failure, run: cocache-run tail " + e.Name
+		if e.Engine == "http" { // which runs no code that could fail
+			what = "reads fail without a complete response from the origin"
+		}
 	case cause.OriginError:
 		f.Code = "origin-fails"
 		what = "reads fail after a request to " + describeOutcome(subject)
@@ -188,6 +192,32 @@ func (e *examination) describeSharing(f *Finding) string {
 	return fmt.Sprintf(". The tenant's namespaces share it, and %s takes %s", busiest, percent(most/all))
 }
 
+// findLostReaders explains a fall in the number of reads. Fewer reads find more keys expired, which is no fault.
+func (e *examination) findLostReaders() {
+	var busiest fleet.Measures
+	for _, p := range e.Past[max(len(e.Past)-15, 0):] {
+		if p.Measures[fleet.Reads] > busiest[fleet.Reads] {
+			busiest = p.Measures
+		}
+	}
+	before := float64(busiest[fleet.Reads])
+	lost := before - e.requests
+	if lost < max(before/3, minReads) {
+		return
+	}
+	if e.Present.Measures[fleet.Misses] < float32(missShare.factor)*busiest[fleet.Misses] {
+		e.take(is(cause.Expired))
+	}
+	if refused := e.service.AuthFailures; refused >= lost/1.5 && refused <= 1.5*lost {
+		e.add(Finding{
+			Code:     "tokens-refused",
+			Summary:  "Reads have fallen by " + percent(lost/before) + ", and the service refuses about as many requests for an invalid token.",
+			Evidence: []string{"Such a request belongs to no namespace, so those may be meant for another one."},
+			Advice:   "Check whether a client's token was revoked or has expired.",
+		}, weightOfAnswers, lost/before)
+	}
+}
+
 // mostShare is the share of reads from which something that can be normal is reported, even if it is not new.
 const mostShare = 0.6
 
@@ -218,7 +248,10 @@ func (e *examination) findAnswers() {
 		f := Finding{Code: answer.code, Evidence: []string{t.evidence(), e.clientErrors(), e.mostMissed()}, suspects: ofAny, isCached: true}
 		f.Summary = fmt.Sprintf("%s of reads get %s.", percent(t.now), answer.what)
 		f.onset = e.onsetOf(cmp.Or(loaded, unstored, e.recorded(cause.TTLOfNotFound)), answer.figure)
-		if unstored.N > 0 {
+		if unknown := e.take(is(cause.New)); e.share(unknown) >= t.now*mostShare {
+			f.Summary += " Most of them ask for keys that nobody has read lately, as a crawler or a client with another key format does."
+			f.Evidence, f.suspects = []string{t.evidence(), e.newKeys()}, 0
+		} else if unstored.N > 0 {
 			f.Evidence = append(f.Evidence, "Each of them calls the loader, because absent-ttl is off.")
 		} else if e.hitRatio > 1-t.now/2 && e.Engine != "" {
 			f.Evidence = append(f.Evidence, cachedAnswers)

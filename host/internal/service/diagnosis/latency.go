@@ -99,10 +99,11 @@ func (e *examination) findSlowLoads() {
 			f.Evidence = []string{"That includes the loader's SQL queries, and their wait for a connection."}
 		}
 		for _, o := range e.Origins {
-			if seconds := o.Counts().Seconds; seconds > 0 {
-				f.Evidence = append(f.Evidence, fmt.Sprintf("%s got %s of %s each, for at most %s.",
-					o.Origin, plural(o.Requests, "request"), duration(float64(seconds)/float64(o.Requests)), plural(e.Traffic.Loads, "load")))
+			line := "A request to " + o.Origin + " takes " + duration(float64(o.Counts().Seconds)/float64(max(o.Requests, 1)))
+			if each := o.Requests / max(e.Traffic.Loads, 1); each > 1 { // the requests are those of a shorter time
+				line += fmt.Sprintf(", and a load makes at least %d on average", each)
 			}
+			f.Evidence = append(f.Evidence, line+".")
 		}
 		e.addSlow(f, &t)
 	} else if t := e.trend(waitTime); e.isSlow(&t, t.now) && !e.misses.isWorse {

@@ -57,7 +57,7 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 		return "miss new keys", e.describeNewKeys(f, c)
 	case cause.Expired:
 		e.describeExpiries(f, subject)
-		return "miss expired keys", 2 * minCost
+		return "miss expired keys", mostShare
 	case cause.Invalidated:
 		e.describeInvalidations(f)
 		return "miss invalidated keys", minCost
@@ -134,11 +134,17 @@ func (e *examination) mostMissed() string {
 	return "The keys that miss most often include " + quoted(missed) + "."
 }
 
+// newKeys is like mostMissed.
+func (e *examination) newKeys() string {
+	if !e.ShowKeys || len(e.details.NewKeys) == 0 {
+		return ""
+	}
+	return "Examples are " + quoted(e.details.NewKeys) + "."
+}
+
 func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float64) {
 	f.Code, f.suspects = "new-keys", 0
-	if keys := e.details.NewKeys; e.ShowKeys && len(keys) > 0 {
-		f.Evidence = []string{"Examples are " + quoted(keys) + "."}
-	}
+	f.Evidence = []string{e.newKeys()}
 	simulated, parameters := e.details.WithoutParameters, e.details.Parameters
 	gain := e.share(c) * min(simulated.Hits/e.KeyStats.Misses.New, 1)
 	if len(parameters) == 0 || gain < missShare.margin {
@@ -280,5 +286,6 @@ func (e *examination) describeEvictions(f *Finding) {
 	f.Evidence = []string{"Redis evicts keys when it is full, and loses them in a restart or a flush.", e.service.Redis.state(), e.growth()}
 	if e.service.Redis.IsFull() {
 		f.Advice = "Raise Redis's maxmemory, or store less."
+		e.service.Redis.describeOtherData(f)
 	}
 }

@@ -29,6 +29,9 @@ func (e *examination) describePass(f *Finding, name string) (mayBeIntended bool)
 			f.Advice = remedy
 		case httploader.ReasonNoLifetime:
 			f.Advice = "Have the origin send Cache-Control: max-age with the successful responses that may be shared."
+		case httploader.ReasonExpired:
+			f.Advice = "Check the origin's clock, and its headers Date, Expires, Age and Cache-Control."
+			return true
 		case httploader.ReasonSetCookie:
 			f.Advice = "Have the origin omit Set-Cookie from the responses that may be shared."
 		default:

@@ -93,18 +93,7 @@ func (r *Redis) finding() *Finding {
 		Advice:   "Raise Redis's maxmemory, or lower storage.max-bytes of the largest namespaces.",
 		Severity: severityWarning,
 	}
-	var stored int64
-	for _, o := range r.Largest {
-		stored += o.Bytes
-	}
-	if float64(stored) < fillerShare*r.used() {
-		f.Advice = "Raise Redis's maxmemory, or find what fills it with redis-cli --memkeys."
-		if r.Largest == nil {
-			f.Evidence = append(f.Evidence, "The data may be another application's. cocache measures its own only with tenants or a storage quota.")
-		} else {
-			f.Summary += " The last scan found only " + size(stored) + " in cocache's namespaces, so the rest may be another application's."
-		}
-	}
+	r.describeOtherData(f)
 	others := r.Largest
 	if found {
 		f.Code = "tenant-fills-redis"
@@ -121,6 +110,32 @@ func (r *Redis) finding() *Finding {
 	return f
 }
 
+// describeOtherData corrects a finding on a full Redis, unless the namespaces are known to fill it.
+func (r *Redis) describeOtherData(f *Finding) {
+	var stored int64
+	for _, o := range r.Largest {
+		stored += o.Bytes
+	}
+	if float64(stored) < fillerShare*r.used() {
+		f.Advice = "Raise Redis's maxmemory, or find what fills it with redis-cli --memkeys."
+		if r.Largest == nil {
+			f.Evidence = append(f.Evidence, "The data may be another application's. cocache measures its own only with tenants or a storage quota.")
+		} else {
+			f.Summary += " The last scan found only " + size(stored) + " in cocache's namespaces, so the rest may be another application's."
+		}
+	}
+}
+
+// reason returns why the answering instance is not ready, if the client sees instances. Otherwise it returns "".
+func (s *Service) reason() string {
+	for _, in := range s.Instances {
+		if in.Self && in.Reason != "" {
+			return " The instance reports: " + in.Reason
+		}
+	}
+	return ""
+}
+
 // outage is nil if Redis has answered the request for the instances' reports.
 func (s *Service) outage() *Finding {
 	if !s.LocalOnly {
@@ -128,7 +143,7 @@ func (s *Service) outage() *Finding {
 	}
 	return &Finding{
 		Code:     "redis-unreachable",
-		Summary:  "Redis does not answer.",
+		Summary:  "Redis does not answer, or refuses commands." + s.reason(),
 		Evidence: []string{"The other figures are therefore those of one instance."},
 		Advice:   "Caches serve from memory and from their loaders meanwhile. The operator can see the error with the command status.",
 		Severity: severityError,
@@ -197,6 +212,9 @@ func (e *examination) findRedisTrouble() {
 		return
 	}
 	f := effects[0]
+	if !f.ofService {
+		f.Summary += e.service.reason()
+	}
 	for _, other := range effects[1:] {
 		f.Evidence = append(f.Evidence, other.Summary)
 	}

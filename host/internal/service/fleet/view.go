@@ -61,6 +61,8 @@ type View struct {
 	Namespaces []Namespace `json:"namespaces"` // sorted by name
 	// RedisSeconds is the median round trip to Redis of the instance for which that is longest.
 	RedisSeconds float32 `json:"-"`
+	// AuthFailures counts the requests without a valid token, whomever they were for.
+	AuthFailures float64 `json:"-"`
 }
 
 // Instance is one instance in a View.
@@ -121,7 +123,10 @@ func (s *Snapshot) View(viewer Viewer) View {
 			v.Unreported++
 			continue
 		}
-		v.RedisSeconds = max(v.RedisSeconds, r.RedisSeconds)
+		if !s.localOnly {
+			v.RedisSeconds = max(v.RedisSeconds, r.RedisSeconds)
+		}
+		v.AuthFailures += r.AuthFailures
 		v.Truncated = v.Truncated || r.Omitted > 0
 		if viewer.SeesAll {
 			v.Total.add(r.Total, r.Seconds)

@@ -33,6 +33,7 @@ import (
 
 // Operator provides what the admin API and the probes report on.
 type Operator interface {
+	AuthFailed()
 	Service(view *registry.View) admin.Service
 }
 
@@ -96,8 +97,13 @@ func (h *Handlers) newRESPServer() *respapi.Server {
 			return &h.active().resp, func() {} // commands release their namespaces themselves
 		},
 		Version: h.Version, Logger: h.Log, Observe: h.Metrics.Command, Trace: h.Tracer.Command,
-		AuthFailed: func() { h.Metrics.AuthFailed("resp") },
+		AuthFailed: func() { h.authFailed("resp") },
 	})
+}
+
+func (h *Handlers) authFailed(listener string) {
+	h.Metrics.AuthFailed(listener)
+	h.Operator.AuthFailed()
 }
 
 // active returns the handlers for the registry's view. The first request after a reload builds them.
@@ -149,7 +155,7 @@ func (h *Handlers) build(view *registry.View) *protocols {
 			return h.Mirror.DeploymentRollout(ctx, namespace, operator)
 		},
 		Latest:   func() *tenant.Access { return h.active().tokens },
-		Failed:   func() { h.Metrics.AuthFailed("http") },
+		Failed:   func() { h.authFailed("http") },
 		Draining: func() bool { return h.Lifecycle.Stage() == lifecycle.Draining },
 	})
 	return p
