@@ -49,6 +49,9 @@ func (e *examination) onsetOf(c cause.Count, figures ...figure) (ofFigure onset)
 
 // blameChange puts the latest suspect change first, if the finding began with it and it is still in force.
 func (e *examination) blameChange(f *Finding) {
+	if !e.concernsCredentials(f) {
+		f.suspects &^= ofSecrets
+	}
 	var blamed time.Time
 	var what, undo string
 	fits := func(kind suspects, at time.Time) bool {
@@ -78,6 +81,15 @@ func (e *examination) blameChange(f *Finding) {
 		}
 		f.Advice, f.PredictedHitRatio = undo, nil
 	}
+}
+
+// concernsCredentials reports whether a secret can be at fault. A tenant's secret changes for all its loaders, even
+// for those that do not use it.
+func (e *examination) concernsCredentials(f *Finding) bool {
+	if f.Code == "origin-refuses" || f.Code == "reads-refused" || f.Code == "loader-cannot-start" {
+		return true
+	}
+	return e.LastError != nil && (strings.Contains(e.LastError.Message, "secret") || strings.Contains(e.LastError.Message, "tls:"))
 }
 
 // hadCodeBefore reports whether a rollback is possible, and would not bring back what was rolled back.
@@ -110,7 +122,7 @@ func (e *examination) describe(c fleet.Change) (what, undo string) {
 		return "a change of the plan " + c.Name, "To undo it, the operator can restore the plan with cocache-run reload, " +
 			"or assign the previous one with cocache-run tenant apply."
 	case c.Kind == fleet.SecretChanged && tenant != "":
-		return "a change of the secret " + c.Name, fmt.Sprintf("To store a valid value, run: cocache-run secret put %s %s", tenant, c.Name)
+		return "a change or deletion of the secret " + c.Name, fmt.Sprintf("If the loader needs it, store a valid value: cocache-run secret put %s %s", tenant, c.Name)
 	case c.Kind == fleet.SecretChanged:
 		return "a reload that changed the secret " + c.Name, "To undo it, restore a valid value" + reload
 	case tenant != "":

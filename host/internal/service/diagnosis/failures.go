@@ -251,6 +251,10 @@ func (e *examination) findAnswers() {
 		if unknown := e.take(is(cause.New)); e.share(unknown) >= t.now*mostShare {
 			f.Summary += " Most of them ask for keys that nobody has read lately, as a crawler or a client with another key format does."
 			f.Evidence, f.suspects = []string{t.evidence(), e.newKeys()}, 0
+		} else if unfilled := e.take(is(cause.Unfilled)); unfilled.N > 0 {
+			t.now += e.share(unfilled)
+			f.Summary = fmt.Sprintf("%s of reads find no entry, and nothing loads it. There were %s.", percent(t.now), plural(e.Traffic.Writes, "write"))
+			f.Code, f.Evidence = "unfilled", nil
 		} else if unstored.N > 0 {
 			f.Evidence = append(f.Evidence, "Each of them calls the loader, because absent-ttl is off.")
 		} else if e.hitRatio > 1-t.now/2 && e.Engine != "" {

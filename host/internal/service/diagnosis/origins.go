@@ -51,7 +51,7 @@ func (e *examination) findOriginFailure(o *fleet.Origin) {
 		f.Evidence = []string{times.evidence()}
 		explains = followsFromDelay
 	case o.Failures:
-		f.Summary = fmt.Sprintf("The origin %s fails: the connection of %s fails or breaks.", o.Origin, share)
+		f.Summary = fmt.Sprintf("The origin %s fails: %s get no usable response.", o.Origin, share)
 		f.suspects = ofAny // such as a certificate
 	default:
 		f.Summary = fmt.Sprintf("The origin %s fails %s with status %d.", o.Origin, share, max(counts.ErrorStatus, 500))

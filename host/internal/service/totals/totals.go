@@ -49,7 +49,7 @@ type Answers struct {
 
 // With completes what routes and slots have counted. A missing key on a route is also a 404, so those are not added.
 func (a Answers) With(f figures.Figures) Answers {
-	var absent uint64
+	absent := f.Reads["l2"]["unpopulated"] // memory remembers that nothing has filled a key
 	for source, outcomes := range f.Reads {
 		absent += outcomes["absent"]
 		a.ReadMicroseconds += f.Times.Reads[source].Nanoseconds / 1000
