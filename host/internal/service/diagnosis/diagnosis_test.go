@@ -179,3 +179,25 @@ func TestFewerReadsAreAFaultOnlyWithRefusedTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeoutsAreTheOriginsOnlyIfItIsSlower(t *testing.T) {
+	for seconds, want := range map[float32]string{0.2: "reads-fail", 2: "origin-slow"} {
+		ns := cacheWith(0, cause.Timeout.With("loader.limits.timeout"))
+		ns.Origins = []fleet.Origin{{Origin: "a", Requests: 10, Timeouts: 10}}
+		ns.Past = []fleet.Period{{Origins: map[string]fleet.Measures{"a": {fleet.Loads: 10, fleet.LoadSeconds: 1.9}}}}
+		ns.Present.Origins = map[string]fleet.Measures{"a": {fleet.Loads: 10, fleet.LoadSeconds: 10 * seconds}}
+		if got := serviceWith(fleet.View{}).Of(ns).Findings; !slices.Equal(codesOf(got), []string{want}) {
+			t.Errorf("after %v s: %+v", seconds, got)
+		}
+	}
+}
+
+func TestSlowLoadsOfTheProxyAreSlowBodies(t *testing.T) {
+	ns := cacheWith(700, cause.Missing)
+	ns.Engine, ns.Origins = "http", []fleet.Origin{{Origin: "a"}}
+	ns.Present.Measures[fleet.Loads], ns.Present.Measures[fleet.LoadSeconds] = 10, 28
+	ns.Traffic.LoadLatency = &fleet.Percentiles{P50: 2.8}
+	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !strings.HasPrefix(f.Summary, "The origin a sends its bodies slowly.") {
+		t.Errorf("%+v", f)
+	}
+}

@@ -100,7 +100,12 @@ func (e *examination) findSlowLoads() {
 		}
 		for _, o := range e.Origins {
 			line := "A request to " + o.Origin + " takes " + duration(float64(o.Counts().Seconds)/float64(max(o.Requests, 1)))
-			if each := o.Requests / max(e.Traffic.Loads, 1); each > 1 { // the requests are those of a shorter time
+			if e.Engine == "http" { // its requests are timed until their headers arrive
+				f.Code, f.suspects = "origin-slow", 0
+				f.Summary = "The origin " + o.Origin + " sends its bodies slowly. " + f.Summary
+				f.Evidence = append(f.Evidence, e.growth())
+				line += " until its headers arrive"
+			} else if each := o.Requests / max(e.Traffic.Loads, 1); each > 1 { // the requests are those of a shorter time
 				line += fmt.Sprintf(", and a load makes at least %d on average", each)
 			}
 			f.Evidence = append(f.Evidence, line+".")

@@ -109,6 +109,9 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 	case cause.ErrorResponse:
 		f.Code, f.suspects = "reads-refused", ofAny
 		f.Evidence = []string{e.clientErrors()}
+		if len(e.Origins) == 1 && e.Engine == "http" {
+			subject += " from the origin " + e.Origins[0].Origin
+		}
 		return "get a response with status " + subject, mostShare
 	}
 	return "", 0

@@ -26,7 +26,7 @@ func (e *examination) findOriginFailure(o *fleet.Origin) {
 		refusals = 0
 	}
 	timeouts := o.Timeouts
-	if times.now <= times.before { // the origin is as fast as it was, and the timeout is shorter
+	if times.now <= 1.2*times.before { // requests take no longer than they ever did, so the timeout is too short
 		timeouts = 0
 	}
 	worst := max(refusals, timeouts, o.Statuses.ServerErrors, o.Failures)
