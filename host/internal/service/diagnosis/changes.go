@@ -126,7 +126,7 @@ func (e *examination) describe(c fleet.Change) (what, undo string) {
 	case c.Kind == fleet.SecretChanged:
 		return "a reload that changed the secret " + c.Name, "To undo it, restore a valid value" + reload
 	case tenant != "":
-		return "a change of the definition", fmt.Sprintf("To undo it, run: cocache-run tenant apply %s PREVIOUS-FILE", tenant)
+		return "a change of the definition", fmt.Sprintf("To restore the whole definition, run: cocache-run tenant apply %s PREVIOUS-FILE", tenant)
 	}
 	return "a reload that changed the namespace or its routes", "To undo it, restore the previous configuration" + reload
 }

@@ -133,6 +133,9 @@ func (ns *Namespace) figures() (all []Figure) {
 		figures = append(figures, originTime(o.Origin))
 	}
 	for _, f := range figures {
+		if f.name == readTime.name && ns.Traffic.Passes > 0 { // which are not timed
+			continue
+		}
 		if t := ns.trend(f); t.isWorse {
 			all = append(all, Figure{f.name, f.text(t.now), f.text(t.before)})
 		} else if t.now > 0 || t.now == 0 && f.name != refusedShare.name { // which only routes count

@@ -134,7 +134,7 @@ func (e *examination) mostMissed() string {
 	if !e.ShowKeys || len(missed) == 0 {
 		return ""
 	}
-	return "The keys that miss most often include " + quoted(missed) + "."
+	return "The key that is loaded most often is " + quoted(missed[:1]) + "."
 }
 
 // newKeys is like mostMissed.
@@ -151,7 +151,8 @@ func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float
 	simulated, parameters := e.details.WithoutParameters, e.details.Parameters
 	gain := e.share(c) * min(simulated.Hits/e.KeyStats.Misses.New, 1)
 	if len(parameters) == 0 || gain < missShare.margin {
-		f.Evidence = append(f.Evidence, "That is temporary if the cache is still filling, or while the command warm runs.")
+		f.Evidence = append(f.Evidence, "That is temporary if the cache is still filling, or while the command warm runs. "+
+			"It lasts if keys contain a time, a session or a request ID.")
 		return mostShare
 	}
 	var names []string

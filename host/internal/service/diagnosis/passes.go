@@ -23,7 +23,7 @@ func (e *examination) describePass(f *Finding, name string) (mayBeIntended bool)
 		switch reason {
 		case httploader.ReasonTooLarge:
 			f.Evidence[0] = "The response is larger than " + e.setting("limits.max-value-bytes") + "."
-			f.Advice = remedy
+			f.Advice = "If that size is intended, raise limits.max-value-bytes (--max-size). It applies to all namespaces."
 		case httploader.ReasonURLTooLong, httploader.ReasonTooSlow, httploader.ReasonBufferLimit, httploader.ReasonHeadersTooLarge,
 			httploader.ReasonInvalidHeaders, httploader.ReasonVary, httploader.ReasonTooManyVariants:
 			f.Advice = remedy
