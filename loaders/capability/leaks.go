@@ -70,7 +70,7 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 		outputs = append(outputs, []byte(err.Error()))
 	}
 	for _, s := range watched {
-		if !slices.ContainsFunc(outputs, s.occursIn) || s.occursIn([]byte(key)) {
+		if !slices.ContainsFunc(outputs, s.occursIn) || s.occursIn([]byte(key)) || f.exposes(s) {
 			continue
 		}
 		remedy := "leave that part out"
@@ -80,6 +80,16 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 		return loader.Failf("the loader's output contains secret %s, perhaps in Base64; %s", s.name, remedy)
 	}
 	return nil
+}
+
+// exposes reports whether a hidden secret is a part of an exposed one, which the loader may return.
+func (f *Fetcher) exposes(s secret) bool {
+	for _, other := range f.secrets {
+		if other.exposed && s.occursIn([]byte(other.value)) {
+			return true
+		}
+	}
+	return false
 }
 
 // decodedBody returns the body of a response that the loader has compressed, or nil. It decodes at most as many bytes

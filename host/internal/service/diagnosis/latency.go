@@ -125,7 +125,8 @@ func (e *examination) findMemoryMisses() {
 	t := e.trend(redisShare)
 	evicts := e.Traffic.Evictions > e.Traffic.RedisHits/2
 	isMost := t.now >= mostShare && evicts
-	if len(e.findings) > 0 || !isMost && (!t.isWorse || e.misses.isWorse) {
+	isRewritten := !evicts && e.Traffic.Writes > e.Traffic.RedisHits/2 // a write removes the copies in memory
+	if len(e.findings) > 0 || isRewritten || !isMost && (!t.isWorse || e.misses.isWorse) {
 		return
 	}
 	f := Finding{Code: "memory-misses", Evidence: []string{t.evidence(), e.growth()}, suspects: ofSettings, onset: t.onset}
