@@ -40,7 +40,7 @@ type Program struct {
 	platform *web.Platform
 
 	directive   string // on fallbacks
-	gapWarnings gapWarnings
+	gapWarnings *gapWarnings
 }
 
 // SyntaxError is a script that cannot be compiled.
@@ -76,7 +76,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, directive: directiveOf(source)}, nil
+	return &Program{main: main, platform: platform, directive: directiveOf(source), gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

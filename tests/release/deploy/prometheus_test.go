@@ -67,8 +67,11 @@ func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 	pg.Exec(t, "create table users (id serial primary key); create publication p for table users")
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if r.URL.Path == "/failing" {
+		switch r.URL.Path {
+		case "/failing":
 			w.WriteHeader(http.StatusInternalServerError)
+		case "/refusing":
+			w.WriteHeader(http.StatusTooManyRequests)
 		}
 	}))
 	t.Cleanup(origin.Close)
@@ -103,5 +106,6 @@ func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 			servicetest.Do(t, home.Proxy, "GET /limited", "")
 		}
 		servicetest.Do(t, home.Proxy, "GET /failing", "")
+		servicetest.Do(t, home.Proxy, "GET /refusing", "")
 	}
 }
