@@ -71,7 +71,18 @@ func bodyForms(value string) []bodyForm {
 }
 
 // encodedForms returns what a secret becomes inside of other data: in Base64, in hexadecimal, or in a URL within a URL.
+// A short secret would also match random data, so its forms are those of a parameter's value and of a JSON string.
 func encodedForms(value string) []bodyForm {
+	switch {
+	case len(value) < minWordLength:
+		return nil
+	case len(value) < minMaskLength:
+		return newForms(slices.Concat(encodedTexts("="+value), encodedTexts(`"`+value+`"`)))
+	}
+	return newForms(encodedTexts(value))
+}
+
+func encodedTexts(value string) []string {
 	inQuery, inHex := url.QueryEscape(value), hex.EncodeToString([]byte(value))
 	texts := []string{inHex, strings.ToUpper(inHex)}
 	if inQuery != value {
@@ -81,7 +92,7 @@ func encodedForms(value string) []bodyForm {
 	for _, text := range slices.Concat(placeholder.Base64Forms(value), placeholder.Base64Forms(inQuery), placeholder.Base64Forms(inPHP)) {
 		texts = append(texts, text, base64URL.Replace(text), url.QueryEscape(text), strings.ReplaceAll(text, "/", `\/`))
 	}
-	return newForms(texts)
+	return texts
 }
 
 func newForms(texts []string) (forms []bodyForm) {

@@ -64,11 +64,6 @@ type echoes struct {
 	mu     sync.Mutex
 	sent   secretMask                 // guarded by mu; replaced on a change
 	places map[echoPlace][]echoSource // guarded by mu
-
-	// See uses.go.
-	uses           []secretUse // guarded by mu
-	unsearched     [][]byte    // guarded by mu; bodies of responses
-	gotPlaceholder bool        // guarded by mu
 }
 
 // note adds secrets that are about to be sent.
@@ -117,6 +112,7 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 	}
 	disarm(r.Header)
 	disarm(r.Trailer)
+	b.noteResponse(r)
 	original := r.Body // secrets may overlap, so each is searched in the bytes that arrived
 	for _, sent := range b.echoes.mask() {
 		s := echoSource{sent, from}
@@ -136,7 +132,6 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 			}
 		}
 	}
-	b.echoes.noteBody(r.Body)
 	return nil
 }
 

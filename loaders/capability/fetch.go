@@ -215,7 +215,7 @@ type MemoryReserver interface {
 func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
 	b := &FetchBudget{f: f, memory: m}
 	if f != nil && len(f.secrets) > 0 {
-		b.echoes = new(echoes)
+		b.echoes, b.inputs = new(echoes), new(Inputs)
 	}
 	return b
 }
@@ -227,6 +227,7 @@ type FetchBudget struct {
 	memory    MemoryReserver // may be nil
 	preparing sync.Mutex     // see prepare
 	echoes    *echoes        // nil if the loader has no secrets
+	inputs    *Inputs        // likewise
 	mu        sync.Mutex
 	requests  int   // guarded by mu
 	bytes     int64 // guarded by mu

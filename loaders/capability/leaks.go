@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/placeholder"
@@ -65,7 +67,7 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 	if len(watched) == 0 {
 		return nil
 	}
-	outputs := [][]byte{r.Value, f.decodedBody(r), []byte(r.ContentType + " " + strings.Join(r.Tags, " "))}
+	outputs := append(f.partsOf(r), []byte(r.ContentType), []byte(strings.Join(r.Tags, " ")))
 	if err != nil {
 		outputs = append(outputs, []byte(err.Error()))
 	}
@@ -92,26 +94,36 @@ func (f *Fetcher) exposes(s secret) bool {
 	return false
 }
 
-// decodedBody returns the body of a response that the loader has compressed, or nil. It decodes at most as many bytes
-// as a call can fetch.
-func (f *Fetcher) decodedBody(r loader.Result) (body []byte) {
-	if r.ContentType != httpvalue.ContentType || !bytes.Contains(r.Value[:min(len(r.Value), 2*httpvalue.MaxFieldBytes)], []byte("Content-Encoding")) {
-		return nil
+// partsOf splits a response into its headers and its body, with and without compression, because some of them are
+// text and others are not. It decodes at most as many bytes as a call can fetch.
+func (f *Fetcher) partsOf(r loader.Result) [][]byte {
+	if r.ContentType != httpvalue.ContentType {
+		return [][]byte{r.Value}
 	}
-	response, _ := httpvalue.Parse(string(r.Value))
-	body = []byte(response.Body)
+	response, err := httpvalue.Parse(string(r.Value))
+	if err != nil {
+		return [][]byte{r.Value}
+	}
+	var headers []byte
+	for name, value := range response.Fields() {
+		headers = append(headers, name+":"+value+"\n"...)
+	}
+	body := r.Value[len(r.Value)-len(response.Body):]
+	parts := [][]byte{headers, body}
 	for _, coding := range slices.Backward(contentcoding.Of(response.Header())) {
 		decoder, err := contentcoding.Open(coding, body)
 		if err != nil {
-			return nil
+			break
 		}
 		body, _ = io.ReadAll(io.LimitReader(decoder, f.maxBytes)) // a client gets no more of a damaged one
 		_ = decoder.Close()
+		parts = append(parts, body)
 	}
-	return body
+	return parts
 }
 
-// occursIn looks for every form of the secret. One that can be part of other words counts only as a whole word.
+// occursIn looks for every form of the secret. One that can be part of other words counts only as a whole word,
+// except in binary data, whose tags and lengths can look like letters.
 func (s secret) occursIn(text []byte) bool {
 	length := len(s.core())
 	contains := func(f bodyForm) bool { return bytes.Contains(text, []byte(f.text)) }
@@ -119,9 +131,13 @@ func (s secret) occursIn(text []byte) bool {
 	if length < minWordLength {
 		spelled = func(f bodyForm) bool { return indexWord(text, "="+f.text, 0) >= 0 }
 	} else if s.isWord() {
-		spelled = func(f bodyForm) bool { return indexWord(text, f.text, 0) >= 0 }
+		spelled = func(f bodyForm) bool { return contains(f) && (indexWord(text, f.text, 0) >= 0 || isBinary(text)) }
 	}
-	return slices.ContainsFunc(s.forms(), spelled) || length >= minMaskLength && slices.ContainsFunc(s.encodings(), contains)
+	return slices.ContainsFunc(s.forms(), spelled) || slices.ContainsFunc(s.encodings(), contains)
+}
+
+func isBinary(data []byte) bool {
+	return !utf8.Valid(data) || bytes.ContainsFunc(data, func(c rune) bool { return c < ' ' && !unicode.IsSpace(c) })
 }
 
 var plainWord = regexp.MustCompile(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)

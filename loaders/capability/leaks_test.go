@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -48,6 +47,11 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		{FetchSecret{Value: "42"}, `{"quantity":42}`, "this", false},
 		{FetchSecret{Value: "42"}, "/next?pin=42", "this", true},
 		{FetchSecret{Value: "elastic"}, "elasticsearch", "this", false},
+		{FetchSecret{Value: "elastic"}, "\n\aelastic2\x02id", "this", true}, // Protocol Buffers
+		{FetchSecret{Value: "elastic"}, "\xa1ckeygelastic", "this", true},   // CBOR
+		{FetchSecret{Value: "s3cr"}, base64.StdEncoding.EncodeToString([]byte("page=2&key=s3cr")), "this", true},
+		{FetchSecret{Value: "s3cr"}, base64.RawURLEncoding.EncodeToString([]byte(`{"key":"s3cr"}`)), "this", true},
+		{FetchSecret{Value: "s3cr"}, base64.StdEncoding.EncodeToString([]byte("as3cr s3cret")), "this", false},
 	}
 	for _, body := range encodedEchoes() {
 		tests = append(tests, echo{FetchSecret{Value: apiKey}, body, "this", true})
@@ -81,6 +85,13 @@ func TestPasswordThatIsAWord(t *testing.T) {
 	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: "elastic"}}}, origin)
 	if got := mustFetch(t, f, keyInHeader(origin.URL+"/link")).Body; string(got) != "elasticsearch key=*******" {
 		t.Errorf("got %s", got)
+	}
+	for body, isRefused := range map[string]bool{"elasticsearch": false, "an elastic band": true} {
+		value, err := httpvalue.Encode(httpvalue.Meta{Status: http.StatusOK}, http.Header{"Server": {"elasticsearch"}}, []byte(body), 1<<20)
+		refusal := f.CheckOutcome("", loader.Result{Value: value, ContentType: httpvalue.ContentType}, nil)
+		if err != nil || (refusal != nil) != isRefused {
+			t.Errorf("a response with %q: %v, %v", body, err, refusal)
+		}
 	}
 	tagged := loader.Result{Tags: []string{"elastic"}}
 	if f.CheckOutcome("other", tagged, nil) == nil || f.CheckOutcome("plastic-elastic", tagged, nil) != nil {
@@ -137,32 +148,5 @@ func TestSecretSetKeepsTwoTokens(t *testing.T) {
 	}
 	if all := set.all(); len(all) != 2 || all[0].value != "second" || all[1].value != "third" {
 		t.Errorf("got %v", all)
-	}
-}
-
-func TestOriginCannotAskForASecretInABody(t *testing.T) {
-	const body = `{"next":"/?q=\u007b{secret:k}}"}`
-	origin, _ := linker(t, func(http.Header, string) string { return body })
-	other, _ := linker(t, nil)
-	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{
-		"k": {Value: apiKey}, "bound": {Value: "hunter2", Origins: []string{other.URL}, Params: []string{"token"}},
-	}}, origin, other)
-	load := f.Begin()
-	if got := mustDo(t, load, keyInHeader(origin.URL+"/link?key={{secret:k}}")).Body; string(got) != body {
-		t.Errorf("the body was changed to %s", got)
-	}
-	mustDo(t, load, keyInHeader(origin.URL+"/?page=2&key={{secret:k}}"))
-	mustDo(t, load, FetchRequest{URL: other.URL + "/?token={{secret:bound}}", Header: http.Header{"X-Key": {"{{secret:bound}}"}}})
-	for _, r := range []FetchRequest{
-		{URL: origin.URL + "/?q={{secret:k}}"},
-		{URL: origin.URL, Method: http.MethodPost, Body: []byte("q={{secret:k}}")},
-		{URL: origin.URL, Header: http.Header{"Authorization": {basicAuth("a:{{secret:k}}")}}},
-		keyInHeader(other.URL),
-	} {
-		_, err := load.Do(t.Context(), r)
-		if !errors.Is(err, ErrDenied) || !strings.Contains(fmt.Sprint(err), "after a response that contains a secret placeholder") {
-			t.Errorf("%+v: %v", r, err)
-		}
-		mustFetch(t, f, r) // other calls are not affected
 	}
 }

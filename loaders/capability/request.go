@@ -173,7 +173,7 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secr
 		if err != nil {
 			return FetchResponse{}, nil, err
 		}
-		if err := b.echoes.admit(h.uses); err != nil {
+		if err := b.inputs.admit(h.uses); err != nil {
 			return FetchResponse{}, nil, err
 		}
 		if err := b.echoes.note(sent.hidden()); err != nil {
@@ -201,6 +201,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 	sent := b.f.begin(ctx, h)
 	defer func() {
 		sent.End(ctx, status, transferError(status, err))
+		b.noteError(err) // it may quote a malformed response
 		err = b.echoes.mask().error(err)
 		ended(status, err)
 	}()
@@ -221,6 +222,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 		if mode == Refuse {
 			return FetchResponse{}, nil, fetchError(h.origin, errRedirect)
 		}
+		b.noteText(location) // it becomes the response's URL
 		next, err := b.f.nextHop(h, resp.StatusCode, location, mask)
 		if err == nil && next.origin != h.origin && b.echoes.mask().leaksTo(next.origin, location) {
 			return FetchResponse{}, nil, fetchError(h.origin, errSecretRedirected(next.origin))

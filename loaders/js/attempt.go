@@ -99,7 +99,9 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		if a.shared {
 			stopWatching = context.AfterFunc(a.member.evicted, limited.stop)
 		}
-		err := op(limited, a.member.instance, l.host(a, a.bodies, log), c)
+		h := l.host(a, a.bodies, log)
+		l.chooseState(ctx, h, &c)
+		err := op(limited, a.member.instance, h, c)
 		a.task.End()
 		stopWatching()
 		running, stuck := errors.AsType[*stillRunningError](err)

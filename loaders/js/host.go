@@ -2,7 +2,6 @@ package js
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -43,13 +42,10 @@ func (h *host) Fetch(ctx context.Context, r capability.FetchRequest) (capability
 }
 
 func (h *host) Get(ctx context.Context, namespace, key string) (capability.Read, bool, error) {
-	if h.set.Namespaces == nil {
-		return capability.Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied)
-	}
 	defer h.noteDeadline(ctx)
 	h.beginRequest()
 	defer h.endRequest()
-	return h.set.Namespaces.Read(ctx, namespace, key)
+	return h.fetch.Read(ctx, h.set.Namespaces, namespace, key)
 }
 
 func (h *host) beginRequest() {

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -146,6 +147,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		return nil, fmt.Errorf("open script %s: %w", s.Name, err)
 	}
 	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter(heavy)}
+	l.state.Store(new(generation))
 	start := l.startWorker
 	if s.Isolation == Trusted {
 		program, err := guest.Compile(s.Name, s.Source)
@@ -249,6 +251,9 @@ type single struct {
 	tally     tally.Tally
 	isHandler bool // the script has a fetch handler; set by Open
 	reruns    reruns
+	state     atomic.Pointer[generation] // of pooled state
+	// stateDropped limits the messages about a new generation.
+	stateDropped notice.Notice
 	// extended limits the warnings that a call got more time.
 	extended notice.Notice
 	// attemptBegan lets tests choose when the time is up. It may be nil.

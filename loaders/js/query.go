@@ -13,7 +13,7 @@ func (h *host) Query(ctx context.Context, q capability.Query) ([]byte, error) {
 	h.beginQueries.Do(func() { h.queries = h.set.BeginQueries(h.bodies) })
 	h.beginRequest()
 	defer h.endRequest()
-	result, err := h.queries.Query(ctx, q)
+	result, err := h.fetch.Query(ctx, h.queries, q)
 	if err != nil && (errors.Is(err, context.DeadlineExceeded) || context.Cause(ctx) == context.DeadlineExceeded) {
 		h.slowSource.Store(true)
 		h.slowQuery.Store(true)

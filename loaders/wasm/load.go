@@ -138,6 +138,8 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 		l.tally.Lost(false)
 	case l.spec.Isolation == Fresh:
 		slot.retire()
+	case c.HasPlaceholder():
+		slot.discard(causePlaceholder)
 	case l.spec.Isolation == Reset && !slot.inst.reset():
 		slot.discard(causeNoReset)
 	case slot.inst.isLeaking():

@@ -11,6 +11,7 @@ const (
 	causeLimit
 	causeLeak
 	causeNoReset
+	causePlaceholder
 	causeIdle
 	causeSharedMemory
 	causeServiceMemory
@@ -22,6 +23,7 @@ var causeTexts = [discardCauses]string{
 	causeLimit:         "a call exceeded a limit",
 	causeLeak:          "its memory kept growing, and had nearly reached loader.limits.max-memory",
 	causeNoReset:       "wasm.isolation = reset cannot undo a growth of its memory or a change of its tables",
+	causePlaceholder:   "a call received a secret placeholder",
 	causeIdle:          "it was idle for " + idleTimeout.String(),
 	causeSharedMemory:  "the namespace's other instances needed its memory; see loader.limits.max-instances",
 	causeServiceMemory: "it was idle while the service was short of memory",

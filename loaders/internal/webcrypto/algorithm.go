@@ -36,7 +36,7 @@ const (
 
 func fail(name, format string, args ...any) error { return &Error{name, fmt.Sprintf(format, args...)} }
 
-// GapError marks the refusal of input that Node.js accepts.
+// GapError marks the refusal of input that Node.js or workerd accepts.
 type GapError struct{ error }
 
 func (e GapError) Unwrap() error { return e.error }
@@ -110,6 +110,14 @@ func (a *algorithm) supports(usage string) bool {
 	return slices.Contains(a.usages, usage) || slices.Contains(a.publicUsages, usage)
 }
 
+// refuseName is the error for an unknown algorithm or hash. workerd has two that the standard lacks.
+func refuseName(name, format string, args ...any) error {
+	if strings.EqualFold(name, "MD5") || strings.EqualFold(name, "NODE-ED25519") {
+		return gap(format, args...)
+	}
+	return fail(notSupported, format, args...)
+}
+
 func findAlgorithm(name string) (*algorithm, error) {
 	var names []string
 	for _, a := range algorithms {
@@ -118,7 +126,7 @@ func findAlgorithm(name string) (*algorithm, error) {
 		}
 		names = append(names, a.name)
 	}
-	return nil, fail(notSupported, "the algorithm %.40q is not supported; use one of %s", name, strings.Join(names, ", "))
+	return nil, refuseName(name, "the algorithm %.40q is not supported; use one of %s", name, strings.Join(names, ", "))
 }
 
 func findHash(name string) (crypto.Hash, error) {
@@ -127,7 +135,7 @@ func findHash(name string) (crypto.Hash, error) {
 			return h, nil
 		}
 	}
-	return 0, fail(notSupported, "the hash %.40q is not supported; use SHA-1, SHA-256, SHA-384 or SHA-512", name)
+	return 0, refuseName(name, "the hash %.40q is not supported; use SHA-1, SHA-256, SHA-384 or SHA-512", name)
 }
 
 func (p Params) hash() (crypto.Hash, error) {

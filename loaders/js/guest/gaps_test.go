@@ -72,10 +72,12 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 		`node("util").format("%o", new Headers())`:               "util.inspect of Headers",
 		`node("zlib").gzipSync("a")`:                             "zlib.gzipSync",
 		`node("crypto").createHash("ripemd160")`:                 "ripemd160",
+		`await crypto.subtle.digest("MD5", new Uint8Array(1))`:   "MD5",
 		`new RegExp("\\p{RGI_Emoji}", "v")`:                      "RGI_Emoji",
 
 		`node("crypto").createHash("md5").write("a")`:                                         "Hash as a stream",
 		`node("crypto").createPublicKey({format: "jwk", key: {kty: "EC", crv: "secp256k1"}})`: "secp256k1",
+		`await crypto.subtle.generateKey("NODE-ED25519", true, ["sign"])`:                     "NODE-ED25519",
 
 		`await crypto.subtle.generateKey({name: "RSA-PSS", hash: "SHA-256", modulusLength: 2048,
 			publicExponent: Uint8Array.of(3)}, true, ["sign"])`: "publicExponent",
@@ -118,6 +120,7 @@ func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
 		`new Intl.DateTimeFormat("en", {timeZone: "+99:99"})`,
 		`node("crypto").createHash("ecdsa-nonsense")`,
 		`node("crypto").createHash("none")`,
+		`await crypto.subtle.digest("SHA-0", new Uint8Array(1))`,
 		`node("fs").readFileSync("a")`,
 		`node("child_process").execSync("a")`,
 	} {

@@ -69,6 +69,8 @@ type Call struct {
 	URL string
 	// Fresh gives the call a runtime of its own, even if the script has pooled state.
 	Fresh bool
+	// Generation selects pooled state. Calls with different numbers never share a runtime.
+	Generation uint64
 }
 
 // Exports is what a script offers.
@@ -124,12 +126,12 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 	c.ctx, cancel = context.WithCancel(ctx)
 	defer c.wg.Wait()
 	defer cancel()
-	r := s.runtime()
+	r := s.runtime(call.Generation)
 	for r.lock(c) != nil {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		r = s.runtime() // the last one broke before this call began
+		r = s.runtime(call.Generation) // the last one broke before this call began
 	}
 	defer r.leave(c)
 	defer cancel() // before the next turn, which must not start operations for this call

@@ -20,19 +20,21 @@ var ErrDisplacedByGap = fmt.Errorf("%w, which used a missing feature", ErrDispla
 //
 // The zero value is ready for use with one Script.
 type PooledState struct {
-	mu      sync.Mutex
-	current *run // guarded by mu
+	mu         sync.Mutex
+	current    *run   // guarded by mu
+	generation uint64 // guarded by mu; that of current
 }
 
 // runtime returns the runtime for the next call.
-func (s *Script) runtime() *run {
+func (s *Script) runtime(generation uint64) *run {
 	p := s.Pooled
 	if p == nil {
 		return newRun(s)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.current == nil || p.current.retired.Load() {
+	if p.current == nil || p.current.retired.Load() || p.generation != generation {
+		p.generation = generation
 		p.current = newRun(s)
 		p.current.rt.SetAsyncContextTracker(callTracker{p.current})
 	}

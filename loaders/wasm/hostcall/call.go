@@ -204,6 +204,11 @@ func (c *Call) requests() *capability.FetchBudget {
 	return c.budget
 }
 
+// HasPlaceholder reports whether the guest has received a secret placeholder, which its next call must not find.
+func (c *Call) HasPlaceholder() bool {
+	return c.budget.HasPlaceholder() || c.host.Capabilities.Fetch.KeyHasPlaceholder(c.parent)
+}
+
 // Log takes a line.
 func (c *Call) Log(level slog.Level, text string) { c.lines().Line(c.parent, level, text) }
 

@@ -206,14 +206,11 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	if !ok || !ok2 {
 		return abi.ErrBadArgument
 	}
-	if c.capabilities().Namespaces == nil {
-		return c.refusal("get "+namespace, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, capability.ErrDenied))
-	}
 	if c.handles.full() {
 		return c.refusal("get "+namespace, errTooManyHandles)
 	}
 	c.startWaiting("get")
-	v, found, err := c.capabilities().Namespaces.Read(c.waiting(), namespace, key)
+	v, found, err := c.requests().Read(c.waiting(), c.capabilities().Namespaces, namespace, key)
 	c.stopWaiting()
 	if err != nil {
 		return c.refusal("get "+namespace, err)

@@ -33,7 +33,7 @@ func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
 		c.queries = c.capabilities().BeginQueries(c.resources)
 	}
 	c.startWaiting("a query")
-	result, err := c.queries.Query(c.waiting(), capability.Query{Database: database, SQL: sql, Params: params})
+	result, err := c.requests().Query(c.waiting(), c.queries, capability.Query{Database: database, SQL: sql, Params: params})
 	c.stopWaiting()
 	reserved := int64(len(result))
 	if err != nil {

@@ -179,6 +179,7 @@ func (m *Call) code(c *coder) {
 	c.flag(&m.Batch)
 	c.flag(&m.Derive)
 	c.flag(&m.Fresh)
+	c.uint(&m.Generation)
 	list(c, &m.Requests, func(r *loader.Request) {
 		c.text(&r.Key)
 		c.uint(&r.PreviousVersion)

@@ -1,0 +1,143 @@
+package capability
+
+// A loader copies links and tokens from responses, rows and other namespaces into its next request. A placeholder
+// among them would let their author choose where a secret goes. Changing the input would damage data, so a guest that
+// has received a placeholder may send a secret only where it did before, or where the configuration says so.
+// The guest could keep the placeholder for a later call, so the engines do not reuse its state.
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cocache/cocache/internal/placeholder"
+)
+
+// Inputs records whether a guest's state has received a secret placeholder. Each call has its own, unless it uses
+// FetchBudget.ShareInputs. The zero value is ready for use.
+type Inputs struct {
+	hasPlaceholder atomic.Bool
+
+	mu   sync.Mutex
+	uses []secretUse // guarded by mu; those before the placeholder
+}
+
+// HasPlaceholder reports that no new call may start in the state.
+func (in *Inputs) HasPlaceholder() bool { return in.hasPlaceholder.Load() }
+
+// ShareInputs makes the call one of several that run in the same state. It must precede the call's first request.
+func (b *FetchBudget) ShareInputs(in *Inputs) {
+	if b.echoes != nil {
+		b.inputs = in
+	}
+}
+
+// HasPlaceholder is that of the call's Inputs. b may be nil.
+func (b *FetchBudget) HasPlaceholder() bool {
+	return b != nil && b.inputs != nil && b.inputs.HasPlaceholder()
+}
+
+// KeyHasPlaceholder reports whether the loader has secrets, and WithKey has found a placeholder.
+// The call's state must then not be reused either.
+func (f *Fetcher) KeyHasPlaceholder(ctx context.Context) bool {
+	return f != nil && len(f.secrets) > 0 && hasUntrustedKey(ctx)
+}
+
+// Read reads another namespace for the call. r is nil if the loader may read none.
+func (b *FetchBudget) Read(ctx context.Context, r Reader, namespace, key string) (v Read, found bool, err error) {
+	if r == nil {
+		return Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, ErrDenied)
+	}
+	v, found, err = r.Read(ctx, namespace, key)
+	b.noteText(v.Value)
+	b.noteError(err)
+	return v, found, err
+}
+
+// Query runs a query for the call.
+func (b *FetchBudget) Query(ctx context.Context, db Querier, q Query) ([]byte, error) {
+	result, err := db.Query(ctx, q)
+	b.noteBytes(result)
+	b.noteError(err)
+	return result, err
+}
+
+// noteBytes and the functions after it must see each input before the guest does.
+func (b *FetchBudget) noteBytes(input []byte) {
+	if b.inputs != nil && !b.inputs.HasPlaceholder() && placeholder.OccursEscaped(input) {
+		b.inputs.hasPlaceholder.Store(true)
+	}
+}
+
+func (b *FetchBudget) noteText(input string) {
+	if b.inputs != nil {
+		b.noteBytes([]byte(input))
+	}
+}
+
+func (b *FetchBudget) noteError(err error) {
+	if err != nil {
+		b.noteText(err.Error())
+	}
+}
+
+// noteResponse must precede the masking of secrets, which adds placeholders.
+func (b *FetchBudget) noteResponse(r *FetchResponse) {
+	b.noteBytes(r.Body)
+	b.noteText(r.StatusText)
+	for _, header := range [...]map[string][]string{r.Header, r.Trailer} {
+		for _, values := range header {
+			for _, v := range values {
+				b.noteText(v)
+			}
+		}
+	}
+}
+
+// secretUse is a place in which a request has a secret.
+type secretUse struct {
+	secret        string
+	origin        origin
+	header, param string // one of them is set
+}
+
+// use records that the hop has a secret in a header or a parameter.
+func (f *Fetcher) use(h *hop, s secret, header, param string) {
+	f.watched.add(s)
+	if isConfigured := header != "" && s.only != nil || param != "*" && slices.Contains(s.params, param); !isConfigured {
+		h.uses = append(h.uses, secretUse{s.name, h.origin, header, param})
+	}
+}
+
+// admit refuses the uses that may have come from an input.
+func (in *Inputs) admit(uses []secretUse) error {
+	if len(uses) == 0 {
+		return nil
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, use := range uses {
+		switch {
+		case slices.Contains(in.uses, use):
+		case in.HasPlaceholder():
+			return use.refusal()
+		case len(in.uses) < maxEchoes:
+			in.uses = append(in.uses, use)
+		}
+	}
+	return nil
+}
+
+func (u secretUse) refusal() error {
+	place, setting := "header", "origins"
+	if u.header == "" {
+		place, setting = "parameter", "params"
+	}
+	return &deniedError{
+		what: fmt.Sprintf("secret %s in %s %.64q after a response, row or value that contains a secret placeholder",
+			u.secret, place, u.header+u.param),
+		remedy: "its author may have chosen that place; if the loader's own code has, set loader.secrets." + u.secret + "." + setting,
+	}
+}
