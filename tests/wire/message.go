@@ -27,6 +27,9 @@ func (m Message) Words() []string {
 type messages struct {
 	rest  []byte
 	other bool
+
+	scanned int // the bytes of rest that are known to belong to its first message
+	missing int // the elements that this message has after them
 }
 
 const kinds = "*$+:-_,#!=(%~>|"
@@ -40,47 +43,69 @@ func (r *messages) read(p []byte, each func(Message, []byte)) {
 			r.rest = nil
 			return
 		}
-		m, size := first(r.rest)
-		if size == 0 {
+		if !r.scan() {
 			return
 		}
+		m, size := first(r.rest)
 		each(m, r.rest[:size:size])
-		r.rest = r.rest[size:]
+		r.rest, r.scanned = r.rest[size:], 0
 	}
 }
 
-// first is the message that b begins with, and its size; 0 while it is not complete.
-func first(b []byte) (m Message, size int) {
-	end := bytes.Index(b, []byte("\r\n"))
-	if end < 1 {
-		return Message{}, 0
+// scan reports whether rest begins with a whole message. It continues where it has stopped, so that
+// a large reply is not parsed again for each of its pieces.
+func (r *messages) scan() bool {
+	if r.scanned == 0 {
+		r.missing = 1
 	}
-	m.Kind, m.Text, size = b[0], string(b[1:end]), end+2
-	if !strings.ContainsRune("$=!*~>%|", rune(m.Kind)) {
-		return m, size
-	}
-	count, err := strconv.Atoi(m.Text)
-	m.Text = ""
-	if err != nil || count < 0 { // nothing, in the older protocol
-		return m, size
-	}
-	switch m.Kind {
-	case '$', '=', '!':
-		if len(b) < size+count+2 {
-			return Message{}, 0
+	for r.missing > 0 {
+		_, parts, size := element(r.rest[r.scanned:])
+		if size == 0 {
+			return false
 		}
-		m.Text = string(b[size : size+count])
-		return m, size + count + 2
-	case '%', '|':
-		count *= 2
+		r.scanned += size
+		r.missing += max(parts, 0) - 1
 	}
-	m.Parts = make([]Message, count)
+	return true
+}
+
+// first is the whole message that b begins with, and its size.
+func first(b []byte) (m Message, size int) {
+	text, parts, size := element(b)
+	m.Kind, m.Text = b[0], string(text)
+	if parts >= 0 {
+		m.Parts = make([]Message, parts)
+	}
 	for i := range m.Parts {
 		part, length := first(b[size:])
-		if length == 0 {
-			return Message{}, 0
-		}
 		m.Parts[i], size = part, size+length
 	}
 	return m, size
+}
+
+// element reads a simple value, or the start of an aggregate with the number of its parts, which is -1 otherwise.
+// The size is 0 while the element is not complete.
+func element(b []byte) (text []byte, parts, size int) {
+	end := bytes.Index(b, []byte("\r\n"))
+	if end < 1 {
+		return nil, -1, 0
+	}
+	text, size = b[1:end], end+2
+	if !strings.ContainsRune("$=!*~>%|", rune(b[0])) {
+		return text, -1, size
+	}
+	count, err := strconv.Atoi(string(text))
+	if err != nil || count < 0 { // nothing, in the older protocol
+		return nil, -1, size
+	}
+	switch b[0] {
+	case '$', '=', '!':
+		if len(b) < size+count+2 {
+			return nil, -1, 0
+		}
+		return b[size : size+count], -1, size + count + 2
+	case '%', '|':
+		count *= 2
+	}
+	return nil, count, size
 }
