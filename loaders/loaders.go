@@ -162,7 +162,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	databases.PositionPerQuery = s.Namespaces != nil
 	granted := capability.Set{
 		Namespace: s.Namespace, Settings: s.Settings, Secrets: s.Exposed,
-		Log: guestLog, Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
+		Log: slog.New(tokenFilter{guestLog.Handler(), fetch}), Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
 	}
 	if s.Stubs != nil {
 		granted.Databases = s.Stubs
@@ -249,7 +249,7 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 
 // withoutSecrets returns what a reader may get of a call's outcome.
 func (g guarded) withoutSecrets(key string, r loader.Result, err error) (loader.Result, error) {
-	err = g.secrets.Error(err)
+	err = g.fetch.Tokens().Error(g.secrets.Error(err))
 	if refused := g.fetch.CheckOutcome(key, r, err); refused != nil {
 		return loader.Result{}, refused
 	}
@@ -282,7 +282,33 @@ type guardedBatch struct {
 	batch loader.BatchLoader
 }
 
+// LoadAll loads the keys that have a placeholder in a call of their own, because they restrict its requests.
 func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
+	isSuspect := func(req loader.Request) bool { return g.fetch.KeyHasPlaceholder(capability.WithKey(ctx, req.Key)) }
+	if !slices.ContainsFunc(reqs, isSuspect) {
+		return g.loadAll(ctx, reqs)
+	}
+	out := make([]loader.Outcome, len(reqs))
+	for _, suspects := range [...]bool{false, true} {
+		var places []int
+		var part []loader.Request
+		for i, req := range reqs {
+			if isSuspect(req) == suspects {
+				places, part = append(places, i), append(part, req)
+			}
+		}
+		loaded, err := g.loadAll(ctx, part)
+		for n, i := range places {
+			out[i].Err = err
+			if err == nil {
+				out[i] = loaded[n]
+			}
+		}
+	}
+	return out, ctx.Err()
+}
+
+func (g guardedBatch) loadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
 	for _, req := range reqs {
 		ctx = capability.WithKey(ctx, req.Key)
 	}

@@ -3,6 +3,7 @@ package loaders_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -16,11 +17,13 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
+	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 const (
 	apiKey         = "the-api-key"
+	accessToken    = "the-access-token"
 	keyPlaceholder = "{{secret:api}}"
 )
 
@@ -46,8 +49,12 @@ func (s *sources) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Path == "/hold" {
 		s.onHold()
 	}
-	body := io.NopCloser(strings.NewReader(answerTo(r.URL.Path)))
-	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: body, Request: r}, nil
+	body := answerTo(r.URL.Path)
+	if r.URL.Path == "/token" {
+		body = `{"token_type": "Bearer", "access_token": "` + accessToken + `"}`
+	}
+	header := http.Header{"Content-Type": {"application/json"}}
+	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(strings.NewReader(body)), Request: r}, nil
 }
 
 func (s *sources) Begin(capability.MemoryReserver) capability.Querier { return s }
@@ -150,8 +157,44 @@ func TestPooledScriptKeepsNoPlaceholder(t *testing.T) {
 func TestConcurrentCallCannotUseAPlaceholder(t *testing.T) {
 	eachPooledScript(t, func(t *testing.T, s *sources, l loaders.Loader) {
 		s.onHold = sync.OnceFunc(func() { expectText(t, l, "get/hostile", keyPlaceholder) })
-		expectText(t, l, "hold/search", refusal)
+		expectText(t, l, "hold/search", "none") // it is run again in fresh state
 	})
+}
+
+func TestHostileKeyDoesNotFailItsBatch(t *testing.T) {
+	const source = searchScript + `
+export const loadAll = (keys, ctx) => Promise.all(keys.map((key) => load(key, ctx)))`
+	l := (&sources{t: t}).open(loaders.Spec{Engine: loaders.JS, Name: "a.js", Source: []byte(source), Codec: "string", Isolation: "trusted"})
+	out, err := l.(loader.BatchLoader).LoadAll(t.Context(),
+		[]loader.Request{{Key: "a/search"}, {Key: "echo/" + keyPlaceholder + "search"}, {Key: "b/search"}})
+	if err != nil || string(out[0].Result.Value) != "none" || out[1].Err == nil || string(out[2].Result.Value) != "none" {
+		t.Errorf("got %+v, %v", out, err)
+	}
+}
+
+func TestTokenStaysOutOfLogsAndErrors(t *testing.T) {
+	const source = `export async function load(key) {
+  if (key === "use") await fetch("https://origin.test/", { headers: { authorization: "Bearer {{secret:token}}" } })
+  const text = await (await fetch("https://origin.test/token")).text()
+  console.log(text)
+  throw Object.assign(new Error(text), { body: text })
+}`
+	var log capture.Buffer
+	l, err := loaders.Open(t.Context(), loaders.Spec{Engine: loaders.JS, Name: "a.js", Source: []byte(source), Isolation: "trusted",
+		Log: slog.New(slog.NewTextHandler(&log, nil)), Stubs: &sources{t: t}, Origins: []string{"https://origin.test"},
+		Limits:  loaders.Limits{Timeout: time.Minute},
+		Secrets: map[string]capability.FetchSecret{"token": {OAuth: &capability.OAuth{TokenURL: "https://origin.test/token", ClientID: "app"}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	expectText(t, l, "use", "****")
+	_, err = l.Load(t.Context(), loader.Request{Key: "later"})
+	failure, _ := errors.AsType[*loader.Error](err)
+	if said := fmt.Sprintf("%#v %s", failure, log.String()); strings.Contains(said, accessToken) || strings.Count(said, "(secret)") < 3 {
+		t.Errorf("the error and the log: %s", said)
+	}
 }
 
 func TestModuleKeepsNoPlaceholder(t *testing.T) {

@@ -14,6 +14,7 @@ func TestOccursEscaped(t *testing.T) {
 		"{{secret:k}}": true, "{{{secret:": true, "%7b%7Bsecret%3Ak": true, "%257B{%73ecret:": true,
 		`\u007b{\u0073ecret:`: true, `\u00257B{secret:`: true, `\\u007b{secret:`: true, `{\n{sec` + "\tret:": true,
 		"&#123;&lbrace;secret&#x3a;": true, `\u0026#123;{secret:`: true,
+		"{{SECRET:K}}": true, "{{ Secret : k }}": true, "{{sec\u200bret:": true,
 		base64.StdEncoding.EncodeToString([]byte("a:{{secret:k}}")): true,
 
 		"": false, "${{ secrets.TOKEN }}": false, `{"a":{"secret":1}}`: false, "{{secret}}": false,

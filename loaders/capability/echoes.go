@@ -31,9 +31,9 @@ const (
 )
 
 var (
-	// escapes are those of URLs, JSON and HTML. A loader decodes some of them before it follows a link.
-	escapes  = regexp.MustCompile(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
-	lastWord = regexp.MustCompile(`([\w.-]{1,24})[^\w.-]*$`)
+	// anyEscape matches those of URLs, JSON and HTML. A loader decodes some of them before it follows a link.
+	anyEscape = regexp.MustCompile(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
+	lastWord  = regexp.MustCompile(`([\w.-]{1,24})[^\w.-]*$`)
 	// maskInURL matches asterisks, or a placeholder or its remains, which a URL library may have encoded.
 	maskInURL = regexp.MustCompile(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
 )
@@ -51,7 +51,7 @@ type echoSource struct {
 }
 
 func labelOf[T string | []byte](before T) string {
-	text := escapes.ReplaceAllString(string(before[max(len(before)-labelWindow, 0):]), " ")
+	text := anyEscape.ReplaceAllString(string(before[max(len(before)-labelWindow, 0):]), " ")
 	if m := lastWord.FindStringSubmatch(text); m != nil {
 		return m[1]
 	}
@@ -117,19 +117,11 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 	for _, sent := range b.echoes.mask() {
 		s := echoSource{sent, from}
 		b.echoes.hideInHead(s, r)
-		for _, form := range s.forms() {
-			if err := ctx.Err(); err != nil {
-				return fetchError(from, err)
-			}
-			if !s.isHidden() || !bytes.Contains(original, []byte(form.text)) {
-				continue
-			}
-			if &r.Body[0] == &original[0] {
-				r.Body = slices.Clone(original)
-			}
-			if b.echoes.hideInBody(s, form, original, r.Body) {
-				b.f.warnings.add(ctx, b.f.echoWarning(sent))
-			}
+		if err := ctx.Err(); err != nil {
+			return fetchError(from, err)
+		}
+		if s.isHidden() && b.echoes.hideInBody(s, original, r) {
+			b.f.warnings.add(ctx, b.f.echoWarning(sent))
 		}
 	}
 	return nil
@@ -190,21 +182,22 @@ func (e *echoes) hideInText(s echoSource, text string) string {
 	return masked
 }
 
-func (e *echoes) hideInBody(s echoSource, form bodyForm, original, masked []byte) (found bool) {
-	mask, count := strings.Repeat("*", len(form.text)), 0
-	search := scan{found: func(start int) {
-		if count++; count <= maxLabeled {
-			e.remember(echoPlace{labelOf(masked[:start]), mask}, s)
+// hideInBody replaces r.Body with a copy before it changes it.
+func (e *echoes) hideInBody(s echoSource, original []byte, r *FetchResponse) (found bool) {
+	count, isWord := 0, s.isWord()
+	find(original, s.forms(), func(start, end int) {
+		isMasked := len(bytes.TrimLeft(r.Body[start:end], "*")) == 0
+		if isMasked || isWord && !standsAlone(original, start, end) {
+			return
 		}
-	}}
-	if !s.isWord() {
-		search.overwrite(form, original, masked)
-		return count > 0
-	}
-	for at := indexWord(original, form.text, 0); at >= 0; at = indexWord(original, form.text, at+1) {
-		copy(masked[at:], mask)
-		search.found(at)
-	}
+		if &r.Body[0] == &original[0] {
+			r.Body = slices.Clone(original)
+		}
+		overwrite(r.Body[start:end])
+		if count++; count <= maxLabeled {
+			e.remember(echoPlace{labelOf(r.Body[:start]), string(r.Body[start:end])}, s)
+		}
+	})
 	return count > 0
 }
 
@@ -237,6 +230,9 @@ func (e *echoes) restore(text string, h *hop, fill func(s secret, label string) 
 		filled, err := fill(s, label)
 		if err != nil {
 			return "", err
+		}
+		if strings.EqualFold(text[max(at[0]-len("%3D"), 0):at[0]], "%3D") { // in a URL within the URL
+			filled = queryEscape(filled)
 		}
 		out.WriteString(text[end:at[0]] + filled)
 		end = at[1]

@@ -57,6 +57,7 @@ func TestMaskedLinkCanBeFollowed(t *testing.T) {
 				return strings.NewReplacer("/", `\/`, "key=", `key\u003d`).Replace(quoted(text))
 			}, unquoted},
 		"encoded again by the loader": {inQuery, want, same, strings.NewReplacer("*", "%2A", "{", "%7B", "}", "%7D").Replace},
+		"nested":                      {"/login?next=" + url.QueryEscape("/?key="+url.QueryEscape(apiKey)), "/login?next=/?key=" + url.QueryEscape(apiKey), same, same},
 		"path":                        {"/bot" + url.PathEscape(apiKey) + "/next", "/bot" + apiKey + "/next", same, same},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -223,15 +223,16 @@ func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
 // FetchBudget counts the requests of one load and the bytes that they bring. It
 // may be used by several goroutines at once.
 type FetchBudget struct {
-	f         *Fetcher
-	memory    MemoryReserver // may be nil
-	preparing sync.Mutex     // see prepare
-	echoes    *echoes        // nil if the loader has no secrets
-	inputs    *Inputs        // likewise
-	mu        sync.Mutex
-	requests  int   // guarded by mu
-	bytes     int64 // guarded by mu
-	encoded   int64 // guarded by mu; bytes before decompression
+	f          *Fetcher
+	memory     MemoryReserver // may be nil
+	preparing  sync.Mutex     // see prepare
+	echoes     *echoes        // nil if the loader has no secrets
+	inputs     *Inputs        // likewise
+	restricted atomic.Bool    // see WasRestricted
+	mu         sync.Mutex
+	requests   int   // guarded by mu
+	bytes      int64 // guarded by mu
+	encoded    int64 // guarded by mu; bytes before decompression
 }
 
 func (b *FetchBudget) takeRequest() error {

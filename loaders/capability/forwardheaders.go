@@ -109,12 +109,9 @@ func (own *forwardedHeaders) maskHeader(h http.Header) {
 	for name, values := range h {
 		for i, value := range values {
 			value = own.mask.text(value)
-			for _, form := range own.forms {
-				if strings.Contains(value, form.text) {
-					value = strings.ReplaceAll(value, form.text, strings.Repeat("*", len(form.text)))
-				}
-			}
-			values[i] = value
+			masked := []byte(value)
+			find([]byte(value), own.forms, func(start, end int) { overwrite(masked[start:end]) })
+			values[i] = string(masked)
 		}
 		if slices.ContainsFunc(own.mask, func(s secret) bool { return s.isInName(name) }) {
 			delete(h, name)

@@ -112,16 +112,18 @@ func (f *Fetcher) use(h *hop, s secret, header, param string) {
 }
 
 // admit refuses the uses that may have come from an input.
-func (in *Inputs) admit(uses []secretUse) error {
+func (b *FetchBudget) admit(ctx context.Context, uses []secretUse) error {
 	if len(uses) == 0 {
 		return nil
 	}
+	in := b.inputs
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, use := range uses {
 		switch {
 		case slices.Contains(in.uses, use):
-		case in.HasPlaceholder():
+		case in.HasPlaceholder() || hasUntrustedKey(ctx):
+			b.restricted.Store(true)
 			return use.refusal()
 		case len(in.uses) < maxEchoes:
 			in.uses = append(in.uses, use)
@@ -130,13 +132,17 @@ func (in *Inputs) admit(uses []secretUse) error {
 	return nil
 }
 
+// WasRestricted reports whether a placeholder has made one of the call's requests fail.
+// With shared Inputs, another call may have received it.
+func (b *FetchBudget) WasRestricted() bool { return b.restricted.Load() }
+
 func (u secretUse) refusal() error {
 	place, setting := "header", "origins"
 	if u.header == "" {
 		place, setting = "parameter", "params"
 	}
 	return &deniedError{
-		what: fmt.Sprintf("secret %s in %s %.64q after a response, row or value that contains a secret placeholder",
+		what: fmt.Sprintf("secret %s in %s %.64q after a key, response, row or value that contains a secret placeholder",
 			u.secret, place, u.header+u.param),
 		remedy: "its author may have chosen that place; if the loader's own code has, set loader.secrets." + u.secret + "." + setting,
 	}

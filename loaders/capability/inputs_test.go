@@ -59,3 +59,17 @@ func TestOriginCannotAskForASecretOutsideTheBody(t *testing.T) {
 		}
 	}
 }
+
+func TestReaderCannotDirectASecretIntoAHeader(t *testing.T) {
+	origin, _ := linker(t, nil)
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{
+		"k": {Value: apiKey}, "bound": {Value: "hunter2", Origins: []string{origin.URL}},
+	}}, origin)
+	for name, isRefused := range map[string]bool{"k": true, "bound": false} {
+		key := "{{secret:" + name + "}}"
+		_, err := f.Begin().Do(WithKey(t.Context(), key), FetchRequest{URL: origin.URL, Header: http.Header{"X-Term": {key}}})
+		if errors.Is(err, ErrDenied) != isRefused {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+}

@@ -6,27 +6,37 @@ package capability
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/internal/escapes"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/placeholder"
 	"github.com/cocache/cocache/loaders/internal/contentcoding"
+	"github.com/cocache/cocache/loaders/redact"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// minWordLength is the length below which a secret is recognized only after an equals sign.
-const minWordLength = 4
+const (
+	// minWordLength is the length below which a secret is recognized only after an equals sign.
+	minWordLength = 4
+	// sniffLength is how many bytes at its start show whether data is binary.
+	sniffLength = 64
+)
 
 // secretSet has the hidden secrets that were added. Of an OAuth secret, it keeps a token and its predecessor.
 type secretSet struct {
 	mu      sync.Mutex
 	secrets []secret // guarded by mu; replaced on a change
+
+	redactor atomic.Pointer[redact.Redactor]
 }
 
 func (set *secretSet) add(s secret) {
@@ -42,7 +52,17 @@ func (set *secretSet) add(s secret) {
 	}
 	kept = append(kept, s)
 	set.secrets = kept
+	var tokens []string
+	for _, s := range kept {
+		if s.tokens != nil {
+			tokens = append(tokens, s.value)
+		}
+	}
+	set.redactor.Store(redact.New(tokens...))
 }
+
+// Tokens returns a redactor for the OAuth tokens in use, which the configuration does not have. It may be nil.
+func (f *Fetcher) Tokens() *redact.Redactor { return f.watched.redactor.Load() }
 
 func (set *secretSet) all() []secret {
 	set.mu.Lock()
@@ -71,6 +91,9 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 	if err != nil {
 		outputs = append(outputs, []byte(err.Error()))
 	}
+	if failure, ok := errors.AsType[*loader.Error](err); ok {
+		outputs = append(outputs, []byte(failure.Code))
+	}
 	for _, s := range watched {
 		if !slices.ContainsFunc(outputs, s.occursIn) || s.occursIn([]byte(key)) || f.exposes(s) {
 			continue
@@ -79,7 +102,7 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 		if s.tokens == nil {
 			remedy += ", or set loader.secrets." + s.name + ".expose if readers may see it"
 		}
-		return loader.Failf("the loader's output contains secret %s, perhaps in Base64; %s", s.name, remedy)
+		return loader.Failf("the loader's output contains secret %s, perhaps encoded; %s", s.name, remedy)
 	}
 	return nil
 }
@@ -122,22 +145,19 @@ func (f *Fetcher) partsOf(r loader.Result) [][]byte {
 	return parts
 }
 
-// occursIn looks for every form of the secret. One that can be part of other words counts only as a whole word,
-// except in binary data, whose tags and lengths can look like letters.
-func (s secret) occursIn(text []byte) bool {
-	length := len(s.core())
-	contains := func(f bodyForm) bool { return bytes.Contains(text, []byte(f.text)) }
-	spelled := contains
-	if length < minWordLength {
-		spelled = func(f bodyForm) bool { return indexWord(text, "="+f.text, 0) >= 0 }
-	} else if s.isWord() {
-		spelled = func(f bodyForm) bool { return contains(f) && (indexWord(text, f.text, 0) >= 0 || isBinary(text)) }
-	}
-	return slices.ContainsFunc(s.forms(), spelled) || slices.ContainsFunc(s.encodings(), contains)
-}
-
-func isBinary(data []byte) bool {
-	return !utf8.Valid(data) || bytes.ContainsFunc(data, func(c rune) bool { return c < ' ' && !unicode.IsSpace(c) })
+// occursIn looks for every form of the secret. One that can be part of other words counts only if it stands alone.
+func (s secret) occursIn(text []byte) (found bool) {
+	isWord := s.isWord()
+	find(text, s.forms(), func(start, end int) {
+		switch {
+		case len(s.core()) < minWordLength:
+			found = found || start > 0 && text[start-1] == '=' && standsAlone(text, start, end)
+		default:
+			found = found || !isWord || standsAlone(text, start, end)
+		}
+	})
+	find(text, s.encodings(), func(int, int) { found = true })
+	return found
 }
 
 var plainWord = regexp.MustCompile(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
@@ -149,19 +169,25 @@ func (s secret) isWord() bool {
 
 var endsWithEscape = regexp.MustCompile(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
 
-// indexWord returns the first place from at on where text has word, and not as a part of a longer one, or -1.
-func indexWord(text []byte, word string, at int) int {
-	isInWord := func(i int) bool {
-		return i >= 0 && i < len(text) && ('0' <= text[i] && text[i] <= '9' || 'a' <= text[i]|0x20 && text[i]|0x20 <= 'z')
+// standsAlone reports whether text[start:end] is not a part of a longer word. In a binary format, a string's
+// neighbors can look like letters. Protocol Buffers, MessagePack and CBOR have its length in the low bits before it.
+func standsAlone(text []byte, start, end int) bool {
+	isInWord := func(i int) bool { return i >= 0 && i < len(text) && escapes.IsNeverEscaped(text[i]) }
+	if !isInWord(end) && (!isInWord(start) || !isInWord(start-1) || endsWithEscape.Match(text[max(start-len(`\u003d`), 0):start])) {
+		return true
 	}
-	for ; ; at++ {
-		skipped := bytes.Index(text[at:], []byte(word))
-		if skipped < 0 {
-			return -1
+	isString := start > 0 && (int(text[start-1]&0x1f) == end-start || text[start-1] == '=')
+	return isString && isBinary(text[:min(len(text), sniffLength)])
+}
+
+// isBinary accepts text whose last character is cut off.
+func isBinary(data []byte) bool {
+	for len(data) >= utf8.UTFMax {
+		c, size := utf8.DecodeRune(data)
+		if c == utf8.RuneError && size == 1 || c < ' ' && !unicode.IsSpace(c) {
+			return true
 		}
-		at += skipped
-		if !isInWord(at+len(word)) && (!isInWord(at) || !isInWord(at-1) || endsWithEscape.Match(text[max(at-len(`\u003d`), 0):at])) {
-			return at
-		}
+		data = data[size:]
 	}
+	return false
 }

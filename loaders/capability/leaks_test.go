@@ -18,7 +18,7 @@ import (
 
 // encodedEchoes returns texts that have apiKey in a form that a loader may need unchanged.
 func encodedEchoes() []string {
-	texts := []string{hex.EncodeToString([]byte(apiKey)), "/login?next=" + url.QueryEscape("/?key="+url.QueryEscape(apiKey))}
+	texts := []string{hex.EncodeToString([]byte(apiKey))}
 	for _, before := range []string{"", "k=", "key="} {
 		cursor := []byte(before + apiKey + "&page=2")
 		texts = append(texts, base64.StdEncoding.EncodeToString(cursor), base64.RawURLEncoding.EncodeToString(cursor),
@@ -47,8 +47,9 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		{FetchSecret{Value: "42"}, `{"quantity":42}`, "this", false},
 		{FetchSecret{Value: "42"}, "/next?pin=42", "this", true},
 		{FetchSecret{Value: "elastic"}, "elasticsearch", "this", false},
-		{FetchSecret{Value: "elastic"}, "\n\aelastic2\x02id", "this", true}, // Protocol Buffers
-		{FetchSecret{Value: "elastic"}, "\xa1ckeygelastic", "this", true},   // CBOR
+		{FetchSecret{Value: "elastic"}, "\n\aelastic2\x02id", "earlier", true},       // Protocol Buffers
+		{FetchSecret{Value: "elastic"}, "\xa1ckeygelastic", "earlier", true},         // CBOR
+		{FetchSecret{Value: "elastic"}, "\x81\xa1p\xadelasticsearch", "this", false}, // MessagePack
 		{FetchSecret{Value: "s3cr"}, base64.StdEncoding.EncodeToString([]byte("page=2&key=s3cr")), "this", true},
 		{FetchSecret{Value: "s3cr"}, base64.RawURLEncoding.EncodeToString([]byte(`{"key":"s3cr"}`)), "this", true},
 		{FetchSecret{Value: "s3cr"}, base64.StdEncoding.EncodeToString([]byte("as3cr s3cret")), "this", false},
@@ -76,6 +77,9 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		}
 		if err := f.CheckOutcome("", loader.Result{}, errors.New(tt.body)); (err != nil) != tt.isRefused {
 			t.Errorf("throwing %s gives %v", tt.body, err)
+		}
+		if err := f.CheckOutcome("", loader.Result{}, &loader.Error{Code: tt.body}); (err != nil) != tt.isRefused {
+			t.Errorf("the error code %s gives %v", tt.body, err)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"slices"
+
+	"github.com/cocache/cocache/internal/escapes"
 )
 
 // maskedBody overwrites secrets with asterisks, so that the body keeps its length.
@@ -20,8 +22,9 @@ type maskedBody struct {
 	// interactive bodies have messages that do not end with a line break, so nothing can wait.
 	interactive bool
 
-	scans       []scan // one for each of own.forms
+	search      search
 	masked      []byte // a part of the body
+	dropped     int64  // the bytes of the body before it
 	sent, ready int    // offsets in masked
 	err         error
 }
@@ -40,22 +43,20 @@ func (b *maskedBody) Read(p []byte) (int, error) {
 
 // advance reads once into scratch, and masks what has arrived.
 func (b *maskedBody) advance(scratch []byte) {
-	if b.scans == nil {
-		b.scans = make([]scan, len(b.own.forms))
-	}
 	if b.sent >= len(b.masked)-b.sent { // so that small reads do not move all that waits
+		b.dropped += int64(b.sent)
 		b.masked, b.sent = slices.Delete(b.masked, 0, b.sent), 0
 	}
 	n, err := b.from.Read(scratch)
-	arrived, earlier, overlap := scratch[:n], len(b.masked), 0
+	arrived, earlier := scratch[:n], len(b.masked)
 	b.masked = append(b.masked, arrived...)
-	for i, form := range b.own.forms {
-		b.scans[i].overwrite(form, arrived, b.masked)
-		overlap = max(overlap, len(form.text)-1)
-	}
+	b.search.forms = b.own.forms
+	b.search.write(arrived, err != nil, func(start, end int64) {
+		overwrite(b.masked[max(start-b.dropped, 0):max(end-b.dropped, 0)])
+	})
 	b.ready = len(b.masked)
 	if !b.interactive && err != io.EOF { // a body that breaks off may do so within a secret
-		b.ready = max(b.sent, len(b.masked)-overlap)
+		b.ready = max(b.sent, len(b.masked)-b.search.reach()-escapes.Layers*escapes.MaxLength)
 		if at := bytes.LastIndexByte(arrived, '\n'); at >= 0 {
 			b.ready = max(b.ready, earlier+at+1)
 		}

@@ -29,7 +29,7 @@ type (
 // WithKey tells the requests of a load which key is being loaded. Readers choose
 // keys and loaders copy them into parameters, so a key that contains a secret
 // placeholder could make an origin echo the secret. Such a load may use a secret
-// only in parameters that FetchSecret.Params names, and in headers other than Basic credentials.
+// only in parameters that FetchSecret.Params names, and in headers other than Basic credentials to its Origins.
 // A key with a mask restricts only the links in which that would become a secret.
 func WithKey(ctx context.Context, key string) context.Context {
 	isWritten := strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), ""))

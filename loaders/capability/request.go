@@ -173,7 +173,7 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secr
 		if err != nil {
 			return FetchResponse{}, nil, err
 		}
-		if err := b.inputs.admit(h.uses); err != nil {
+		if err := b.admit(ctx, h.uses); err != nil {
 			return FetchResponse{}, nil, err
 		}
 		if err := b.echoes.note(sent.hidden()); err != nil {

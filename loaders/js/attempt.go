@@ -16,7 +16,7 @@ import (
 // A call that fails because of the calls it shares an instance with is run again: first among
 // fewer calls, then alone. A call that fails alone is at fault itself. An attempt that is
 // displaced from a shared worker does not count, and the following ones run in dedicated workers.
-// Nor does one count that is displaced by a missing feature, and the following ones get fresh state.
+// Nor does one count that is displaced by a missing feature or a placeholder, and the following ones get fresh state.
 const (
 	sharedAttempts = 2
 	maxAttempts    = 4
@@ -108,7 +108,9 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		err = l.gate.verdict(ctx, limited, err)
 		limited.stop()
 		a.bodies.release()
-		again := l.pool.release(a, err)
+		// Another call in its state may be the reason, and the script may have caught the error.
+		restricted := l.spec.State == Pooled && !c.Fresh && h.fetch.WasRestricted()
+		again := l.pool.release(a, err) || restricted
 		if stuck {
 			leave = func() { // Close waits for the goroutine
 				go func() {
@@ -120,9 +122,9 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		if stuck || !again {
 			return a.explainTimeout(err)
 		}
-		l.noteRerun(ctx, a, err)
+		l.noteRerun(ctx, a, err, restricted)
 		fullHeap = a.fullHeap
-		if !c.Fresh && errors.Is(err, guest.ErrDisplacedByGap) {
+		if restricted || !c.Fresh && errors.Is(err, guest.ErrDisplacedByGap) {
 			c.Fresh = true
 		} else if a.dedicated == dedicated {
 			n++

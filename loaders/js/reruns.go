@@ -28,10 +28,12 @@ type reruns struct {
 }
 
 // noteRerun records that an attempt ended with err and will be repeated.
-func (l *single) noteRerun(ctx context.Context, a *attempt, err error) {
+func (l *single) noteRerun(ctx context.Context, a *attempt, err error, restricted bool) {
 	cause, detail := interrupted, "another call stopped its worker or runtime"
 	_, exited := errors.AsType[*worker.SharedExitError](err)
 	switch failure, ok := errors.AsType[*loader.Error](err); {
+	case restricted:
+		detail = "a call in its pooled state has received a secret placeholder"
 	case a.shared && !exited && a.dedicated:
 		cause, detail = moved, "it leaves a shared worker, because it computed for long or had to wait there"
 	case a.shared && exited:
