@@ -44,7 +44,7 @@ run_binary() {
   for flag in "${@:2}"; do
     [ "$flag" = -race ] || flags+=("-test.${flag#-}")
   done
-  (cd "$directory" && env ${race:+"${test_cgo:-}"} "$scratch/binaries/$directory/test" -test.timeout=20m "${flags[@]}") \
+  (cd "$directory" && "$scratch/binaries/$directory/test" -test.timeout=20m "${flags[@]}") \
     >"$scratch/run" 2>&1 </dev/null && return
   cat "$scratch/run"
   printf 'FAIL\t%s/%s\t0s\n' "$module" "$directory"
