@@ -1,6 +1,7 @@
 package web
 
 import (
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2"
+	"github.com/dlclark/regexp2/v2/syntax"
 	"github.com/dop251/goja"
 )
 
@@ -23,10 +25,15 @@ var allowDeepBacktracking = sync.OnceFunc(func() {
 var newFlags = regexp.MustCompile("[\"'`}][gimsuy]{0,6}[dv][dgimsuvy]{0,6}[\"'`$]")
 
 func mayUseNewFlags(script string) bool {
-	return strings.Contains(script, "RegExp") && newFlags.MatchString(script)
+	for range occurrences(script, "RegExp") {
+		return newFlags.MatchString(script)
+	}
+	return false
 }
 
-func regexpNatives(r *Realm) members { return members{"groupLocator": r.groupLocator} }
+func regexpNatives(r *Realm) members {
+	return members{"groupLocator": r.groupLocator, "keepFastPaths": r.keepFastPaths}
+}
 
 // groupLocator returns a function that repeats a match at a known index and reports
 // where its groups are. goja does not expose those positions, so the pattern is
@@ -90,21 +97,72 @@ func (r *Realm) newSubject(v goja.Value, unicode bool) subject {
 	return s
 }
 
-// lastMatchUse matches a read of RegExp.$1 or one of its relatives, also by destructuring.
-var lastMatchUse = regexp.MustCompile(`RegExp(\.(\$[1-9_]|input|last|left|right)|\[["']\$)|\} = RegExp[^.(\w]`)
+// lastMatchMember matches what follows RegExp in a read of RegExp.$1 or one of its relatives.
+var lastMatchMember = regexp.MustCompile(
+	`^(\??\.|\[["'])(\$[1-9_&+'\x60]|input|lastMatch|lastParen|leftContext|rightContext)([^\w$]|$)`)
 
 func mayReadLastMatch(script string) bool {
-	return strings.Contains(script, "RegExp") && lastMatchUse.MatchString(script)
+	for before, after := range occurrences(script, "RegExp") {
+		isAssigned := strings.HasSuffix(before, "} = ") || strings.HasSuffix(before, "}=")
+		isDestructured := isAssigned && !strings.HasPrefix(after, ".") && !strings.HasPrefix(after, "(")
+		if isDestructured || lastMatchMember.MatchString(after) {
+			return true
+		}
+	}
+	return false
 }
 
-func lastMatchNatives(r *Realm) members {
-	// The platform's own patterns must not replace the script's last match.
-	return members{"calledByPlatform": func(goja.FunctionCall) goja.Value {
-		for _, frame := range r.rt.CaptureCallStack(8, nil) {
-			if source := frame.SrcName(); source != "<native>" && (source != Source || frame.FuncName() != "exec") {
-				return r.rt.ToValue(source == Source)
+// occurrences yields the text around each use of a name, unless it is part of a longer word. It is much faster than a
+// pattern that begins with \b.
+func occurrences(script, name string) iter.Seq2[string, string] {
+	isWord := func(i int) bool { return i >= 0 && i < len(script) && syntax.IsECMAWordChar(rune(script[i])) }
+	return func(yield func(before, after string) bool) {
+		for end := 0; ; {
+			next := strings.Index(script[end:], name)
+			if next < 0 {
+				return
+			}
+			start := end + next
+			end = start + len(name)
+			if !isWord(start-1) && !isWord(end) && !yield(script[:start], script[end:]) {
+				return
 			}
 		}
-		return r.rt.ToValue(false)
-	}}
+	}
+}
+
+// keepFastPaths calls a function that patches RegExp.prototype. When exec or a flag's getter is replaced, the engine
+// swaps the object's implementation and stops using its fast paths. Then split, match and replace take quadratic time
+// on text that is not ASCII. Both implementations share their properties, so restoring the first keeps the patch.
+func (r *Realm) keepFastPaths(patch goja.Value) {
+	prototype := r.builtinPrototype("RegExp")
+	unpatched := *prototype
+	r.call(patch)
+	*prototype = unpatched
+}
+
+// patchedMethods are the functions of lastmatch.cjs and regexp.cjs that stand between a caller and the engine.
+var patchedMethods = []string{"exec", "test", "split", "tracked"}
+
+func lastMatchNatives(r *Realm) members {
+	return members{
+		"keepFastPaths": r.keepFastPaths,
+		// Without new flags, the copy shares the compiled pattern.
+		"copy": func(c goja.FunctionCall) goja.Value {
+			if !isRegExp(c.Argument(0)) {
+				return goja.Undefined()
+			}
+			return r.construct(r.builtin.Get("RegExp"), c.Arguments...)
+		},
+		// The platform's own patterns must not replace the script's last match.
+		"calledByPlatform": func(goja.FunctionCall) goja.Value {
+			for _, frame := range r.rt.CaptureCallStack(12, nil) {
+				source := frame.SrcName()
+				if source != "<native>" && (source != Source || !slices.Contains(patchedMethods, frame.FuncName())) {
+					return r.rt.ToValue(source == Source)
+				}
+			}
+			return r.rt.ToValue(false)
+		},
+	}
 }

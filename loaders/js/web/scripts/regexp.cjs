@@ -2,7 +2,7 @@
 
 /** @typedef {[start: number, end: number] | undefined} Span */
 /** @typedef {(input: string, index: number) => {name: string, start: number, end: number}[]} Locate */
-/** @type {{groupLocator(source: string, flags: string): Locate}} */
+/** @type {{groupLocator(source: string, flags: string): Locate, keepFastPaths(patch: () => void): void}} */
 const native = require("native");
 const { define } = require("./define.cjs");
 
@@ -40,15 +40,16 @@ function ExtendedRegExp(pattern, givenFlags) {
   const regexp = Reflect.construct(Builtin, [plainSource, plainFlags], target);
   const locate = flags.includes("d") ? native.groupLocator(plainSource, plainFlags) : undefined;
   extended.set(regexp, { source: plainSource === source ? regexp.source : source, flags: sorted, plainFlags, locate });
-  patchPrototype();
+  // The fast path of match would omit the indices. The engine avoids it for an object with a redefined property.
+  if (locate && !regexp.global) Object.defineProperty(regexp, "lastIndex", { value: 0 });
+  if (!patched) native.keepFastPaths(patchPrototype);
   return regexp;
 }
 
 let patched = false;
 
-// Replacing exec disables the engine's fast paths, so it waits until a flag is used.
+// The patch slows every call of exec, so it waits until a flag is used.
 function patchPrototype() {
-  if (patched) return;
   patched = true;
   const original = Object.create(null, Object.getOwnPropertyDescriptors(prototype));
   define(prototype, {
@@ -57,7 +58,7 @@ function patchPrototype() {
     get unicode() { return !hasFlag(this, "v") && Reflect.get(original, "unicode", this); },
 
     /** @param {unknown} input @param {unknown} limit */
-    [Symbol.split](input, limit) {
+    [Symbol.split]: function split(input, limit) {
       const state = extended.get(this);
       return original[Symbol.split].call(state ? new Builtin(this, state.plainFlags) : this, input, limit);
     },
