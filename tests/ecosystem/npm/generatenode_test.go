@@ -89,6 +89,7 @@ var corrections = map[string][][2]string{
 	},
 	"node/url.mjs": {
 		{"class Url {", "class Url { protocol; slashes; auth; host; port; hostname; hash; search; query; pathname; path;"}, // Node's order
+		{"[DeprecationWarning] [unenv] [node:url] ", "DeprecationWarning "},
 	},
 	"dist/inspect.js": {
 		{"Reflect.getPrototypeOf(Reflect.getPrototypeOf(async function*(){}).prototype)", "{}"},
