@@ -134,7 +134,11 @@ func TestUnsupportedAPIsAreNamed(t *testing.T) {
 		`node("module").createRequire("/")("left")`:        "Cannot find module 'left'",
 		`node("stream").isDisturbed(new ReadableStream())`: "stream.isDisturbed for a web stream is not supported",
 		`node("crypto").sign(null, "", { key: { kty: "OKP", crv: "Ed25519", x: "A".repeat(43) }, format: "jwk", context: Buffer.of(1) })`: "the option context is not supported",
-		`process.exit(1)`:               "exit",
+		`node("diagnostics_channel").channel("c").subscribe(Object)`:                                                                      "diagnostics_channel.Channel.subscribe is not supported",
+		`node("crypto").createSecretKey("a").toCryptoKey()`:                                                                               "crypto.KeyObject.toCryptoKey is not supported",
+
+		`process.exit(1)`:               "process.exit is not supported",
+		`new console.Console()`:         "console.Console is not supported",
 		`new WebSocket("wss://a.test")`: "WebSocket is not supported by cocache; a loader cannot open sockets",
 		`new HTMLRewriter()`:            "HTMLRewriter is not defined; cocache does not support it, so bundle an HTML parser",
 		`WebAssembly.compile([])`:       "or write a Wasm loader",
@@ -145,6 +149,15 @@ func TestUnsupportedAPIsAreNamed(t *testing.T) {
 			t.Errorf("%s: got %s, %v; want an error with %q", code, r.Value, err, want)
 		}
 	}
+}
+
+// Packages call these functions if they exist, and do without them otherwise.
+func TestOptionalNodeFunctionsStayAbsent(t *testing.T) {
+	const source = `"use no fallbacks"; export const load = () => [
+		process.release.name === "node", process.binding?.("util"), process.getBuiltinModule?.("fs"), process.emit?.("e"),
+		process.memoryUsage?.(), process.getuid?.(), process.umask?.(), console.createTask?.("t"),
+	].some(Boolean)`
+	expectLoad(t, open(t, js.Spec{Name: "a.js", Source: []byte(source), Isolation: js.Trusted}), "k", "false")
 }
 
 func TestProcessEnvHasOnlyTheScriptsSettings(t *testing.T) {

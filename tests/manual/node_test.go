@@ -52,14 +52,22 @@ func TestPageNodeModules(t *testing.T) {
 		if err != nil || json.Unmarshal(result.Value, &names) != nil {
 			t.Fatalf("%s: %s, %v", module, result.Value, err)
 		}
-		if len(names) == 0 {
+		works := strings.Join(codeSpans(names), ", ")
+		if module == "console" { // the survey does not see its inherited methods
+			works = "All but `Console`, `context` and `createTask`"
+		}
+		switch same := slices.IndexFunc(rows, func(row []string) bool { return row[1] == works }); {
+		case len(names) == 0:
 			empty = append(empty, module)
-		} else {
-			rows = append(rows, []string{manual.Code(module), strings.Join(codeSpans(names), ", ")})
+		case same >= 0:
+			rows[same][0] += ", " + manual.Code(module)
+		default:
+			rows = append(rows, []string{manual.Code(module), works})
 		}
 	}
 	manual.Check(t, "node-modules.md", "Node's modules",
-		"These functions and classes work in [scripts](loaders-js.md#nodes-modules). Every other one throws an error with its name.\n"+
+		"These functions and classes work in [scripts](loaders-js.md#nodes-modules). Every other one throws an error with its name, "+
+			"or is absent so that packages can test for it, like `process.memoryUsage` and those newer than Node.js 22.0.\n"+
 			manual.Table([]string{"Module", "Works"}, rows)+
 			"\nThese modules have at most their constants: "+strings.Join(codeSpans(empty), ", ")+".")
 }

@@ -95,6 +95,8 @@ Object.setPrototypeOf(native.consolePrototype, {
     startTimes.delete(label);
   },
   timeLog, dir: log, dirxml: log, table: log, group: log, groupCollapsed: log, groupEnd: noop, clear: noop,
+  profile: noop, profileEnd: noop, timeStamp: noop, // as in Node.js without an inspector
+  get Console() { return require("./node-unsupported.cjs").unsupported("console.Console"); },
 });
 
 module.exports = { inspect };

@@ -74,6 +74,14 @@ Object.assign(Buffer, {
     return value === undefined || size === 0 ? buffer : Reflect.apply(buffer.fill, buffer, [value, 0, buffer.length, encoding]);
   },
 
+  /** @param {Uint8Array} view or another typed array @param {number} offset @param {number} [length] both in elements */
+  copyBytesFrom(view, offset = 0, length) {
+    checkValue(ArrayBuffer.isView(view) && !(view instanceof DataView), "view");
+    checkInteger(offset, "offset");
+    if (length !== undefined) checkInteger(length, "length");
+    return from(asBuffer(view.subarray(offset, offset + (length ?? Infinity))));
+  },
+
   /** @param {unknown} name */
   isEncoding: (name) => typeof name === "string" && name.toLowerCase() in encodings,
 
@@ -146,4 +154,26 @@ const methods = {
 };
 Object.assign(Buffer.prototype, methods, { toLocaleString: methods.toString });
 
-module.exports = { Buffer, canonicalEncoding, kMaxLength: 2 ** 31 - 1 };
+// Node does not document methods such as utf8Slice and utf8Write, but serializers use them.
+for (const encoding of ["ascii", "base64", "base64url", "hex", "latin1", "ucs2", "utf8"]) {
+  Object.assign(Buffer.prototype, {
+    /** @this {Uint8Array} @param {number} [end] */
+    [`${encoding}Slice`](start = 0, end) {
+      end ??= this.length;
+      for (const position of [start, end]) checkInteger(position, "position", 0, this.length);
+      return Buffer.prototype.toString.call(this, encoding, start, end);
+    },
+
+    /** @this {Uint8Array} @param {string} text */
+    [`${encoding}Write`](text, offset = 0, length = Infinity) {
+      return Buffer.prototype.write.call(this, text, offset, Math.min(length, this.length), encoding);
+    },
+  });
+}
+
+const constants = { MAX_LENGTH: 2 ** 31 - 1, MAX_STRING_LENGTH: 2 ** 29 - 24 };
+const exported = {
+  Buffer, constants, kMaxLength: constants.MAX_LENGTH, kStringMaxLength: constants.MAX_STRING_LENGTH, INSPECT_MAX_BYTES: 50,
+};
+
+module.exports = { Buffer, canonicalEncoding, exported };

@@ -1,5 +1,6 @@
 interface Buffer extends Uint8Array {
   toString(encoding?: string, start?: number, end?: number): string
+  write(text: string, offset: number, length: number, encoding: string): number
   includes(value: string | number): boolean
   readUIntBE(offset: number, size: number): number
   equals(other: Uint8Array): boolean

@@ -17,7 +17,7 @@ const native = require("native");
 const { checkValue } = require("./node-arguments.cjs");
 const { Buffer } = require("./node-buffer.cjs");
 const { view, isBufferSource } = require("./bytes.cjs");
-const { gap, unsupported } = require("./node-unsupported.cjs");
+const { gap, refuse, unsupported } = require("./node-unsupported.cjs");
 
 /** @type {Record<string, string>} */
 const curves = { "P-256": "prime256v1", "P-384": "secp384r1", "P-521": "secp521r1" };
@@ -68,6 +68,15 @@ class KeyObject {
     return namedCurve ? { namedCurve: curves[namedCurve] } : this.#state.algorithm && {};
   }
 
+  /** @param {KeyObject} other @returns {boolean} */
+  equals(other) {
+    checkValue(other instanceof KeyObject, "otherKeyObject");
+    /** @param {KeyObject} key */
+    const material = (key) => Buffer.from(JSON.stringify(key.export({ format: "jwk" })));
+    const [own, others] = [this, other].map(material);
+    return own.length === others.length && require("./node-crypto.cjs").timingSafeEqual(own, others);
+  }
+
   /** @param {KeyOptions} options */
   export({ format, type, cipher, passphrase } = {}) {
     const { secret, handle } = this.#state;
@@ -78,6 +87,7 @@ class KeyObject {
     return format === "jwk" ? withoutUsage(JSON.parse(data.toString())) : format === "pem" ? data.toString() : data;
   }
 }
+refuse(KeyObject.prototype, "crypto.KeyObject", "toCryptoKey");
 
 /**
  * @param {unknown} source a KeyObject, PEM text, or options with a key

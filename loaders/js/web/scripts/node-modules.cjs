@@ -7,32 +7,48 @@
 
 /** @type {{isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
 const native = require("native");
-const { unsupported } = require("./node-unsupported.cjs");
+const { refuse, unsupported } = require("./node-unsupported.cjs");
 
 /** @param {object} source @param {string} names separated by spaces */
 const pick = (source, names) => Object.fromEntries(names.split(" ").map((name) => [name, Reflect.get(source, name)]));
 
 /** Packages create an agent when they are imported. No request can use it. */
 function Agent() {}
+Agent.prototype.destroy = () => undefined;
+refuse(Agent.prototype, "http.Agent", "addRequest createConnection createSocket getName");
+
+/** @param {unknown} _context @param {() => unknown} traced @param {unknown} self @param {unknown[]} args */
+const runStores = (_context, traced, self, ...args) => Reflect.apply(traced, self, args);
 
 /** @param {string} name of a channel, which never has subscribers */
-const channel = (name) => ({ name, hasSubscribers: false, publish() {} });
+const channel = (name) => refuse({ name, hasSubscribers: false, publish() {}, runStores },
+  "diagnostics_channel.Channel", "subscribe unsubscribe bindStore unbindStore");
 
 /** @param {() => unknown} traced @param {unknown} _context @param {unknown} self @param {unknown[]} args */
 const trace = (traced, _context, self, ...args) => Reflect.apply(traced, self, args);
-const tracingChannel = () => ({ hasSubscribers: false, traceSync: trace, tracePromise: trace });
+
+/** @param {string} name */
+const tracingChannel = (name) => refuse({
+  ...Object.fromEntries(["start", "end", "asyncStart", "asyncEnd", "error"].map((event) => [event, channel(`tracing:${name}:${event}`)])),
+  hasSubscribers: false,
+  traceSync: trace,
+  tracePromise: trace,
+  /** @param {() => unknown} traced @param {number} _position @param {[context: unknown, self: unknown, ...args: unknown[]]} rest */
+  traceCallback: (traced, _position, ...rest) => trace(traced, ...rest),
+}, "diagnostics_channel.TracingChannel", "subscribe unsubscribe");
 
 /** @type {Record<string, (() => object) | undefined>} */
 const implementations = {
   assert: () => Object.assign(require("./node-assert.cjs").assert, { strict: load("assert/strict") }),
   "assert/strict": () => require("./node-assert.cjs").strict,
   async_hooks: () => ({ ...require("./node-async.cjs") }),
-  buffer: () => ({ ...pick(require("./node-buffer.cjs"), "Buffer kMaxLength"), ...pick(globalThis, "Blob File atob btoa") }),
+  buffer: () => ({ ...require("./node-buffer.cjs").exported, ...pick(globalThis, "Blob File atob btoa") }),
+  cluster: () => ({ isPrimary: true, isMaster: true, isWorker: false }),
   crypto: () => require("./node-crypto.cjs"),
   diagnostics_channel: () => ({ channel, hasSubscribers: () => false, tracingChannel }),
   events: () => require("./node-events.cjs"),
   fs: () => ({ existsSync: () => false }),
-  http: () => ({ Agent }),
+  http: () => ({ Agent, maxHeaderSize: 16384 }),
   https: () => ({ Agent }),
   module: () => ({ createRequire: () => load, isBuiltin: native.isBuiltin }),
   os: () => ({ endianness: () => "LE" }),
@@ -51,7 +67,7 @@ const implementations = {
   url: () => require("./node-util.cjs").url(),
   util: () => require("./node-util.cjs").util,
   "util/types": () => require("./node-util.cjs").types,
-  worker_threads: () => ({ isMainThread: true, parentPort: null, workerData: null, threadId: 0 }),
+  worker_threads: () => ({ isMainThread: true, isInternalThread: false, parentPort: null, workerData: null, threadId: 0 }),
 };
 
 /** @type {Record<string, (() => object) | undefined>} modules that are complete elsewhere */

@@ -1,7 +1,10 @@
 // The global process. It lacks versions.node, so that packages keep choosing their code for the web.
+// It also lacks the functions that packages test for and then call, because one that throws would fail a working script:
+// binding, getBuiltinModule, emit, umask, memoryUsage and the other statistics, and those for users and groups.
 
 /** @type {{environment(): Record<string, string>}} */
 const native = require("native");
+const { refuse } = require("./node-unsupported.cjs");
 
 /** @param {[number, number]} [since] */
 function hrtime(since = [0, 0]) {
@@ -27,10 +30,18 @@ const process = {
   env: native.environment(),
   version: "v22.0.0", // packages compare it to learn which functions of node:crypto exist
   versions: {},
-  platform: "linux",
+  release: { name: "cocache" },
+  config: { variables: {} },
+  features: {},
+  title: "cocache",
+  // These are the same on every machine, so that each instance computes the same value.
+  platform: "linux", arch: "x64", pid: 1, ppid: 0,
   argv: [],
+  execArgv: [],
   cwd: () => "/",
   hrtime,
+  uptime: () => performance.now() / 1e3,
+  stdin: refuse({}, "process.stdin", "on once pause pipe read resume setEncoding"),
   stdout: output("log"),
   stderr: output("error"),
   /** @param {(...args: unknown[]) => void} callback @param {unknown[]} args */
@@ -38,6 +49,10 @@ const process = {
   /** @param {unknown} warning */
   emitWarning(warning) { console.warn(`${warning}`); },
   on: ignoreListener, once: ignoreListener, off: ignoreListener, addListener: ignoreListener, removeListener: ignoreListener,
+  prependListener: ignoreListener, prependOnceListener: ignoreListener, removeAllListeners: ignoreListener, setMaxListeners: ignoreListener,
 };
+refuse(process, "process", "abort chdir dlopen eventNames exit getActiveResourcesInfo getMaxListeners " +
+  "hasUncaughtExceptionCaptureCallback kill listenerCount listeners loadEnvFile openStdin rawListeners reallyExit " +
+  "setSourceMapsEnabled setUncaughtExceptionCaptureCallback");
 
 module.exports = { process };

@@ -43,5 +43,17 @@ function unsupported(name) {
   };
 }
 
+/**
+ * Adds methods that throw. They are not enumerable.
+ * @template {object} T
+ * @param {T} target @param {string} owner the target's name @param {string} names separated by spaces
+ */
+function refuse(target, owner, names) {
+  for (const name of names.split(" ")) {
+    Object.defineProperty(target, name, { value: unsupported(`${owner}.${name}`), writable: true, configurable: true });
+  }
+  return target;
+}
+
 // Some clients of HTTP APIs refuse to start without the class WebSocket.
-module.exports = { gap, unsupported, WebSocket: unsupported("WebSocket") };
+module.exports = { gap, refuse, unsupported, WebSocket: unsupported("WebSocket") };
