@@ -160,6 +160,57 @@ func TestOptionalNodeFunctionsStayAbsent(t *testing.T) {
 	expectLoad(t, open(t, js.Spec{Name: "a.js", Source: []byte(source), Isolation: js.Trusted}), "k", "false")
 }
 
+// One call's turn runs the ticks of all the calls that awaited its promise.
+func TestPooledTicksKeepTheirCall(t *testing.T) {
+	withPooled(t, `const storage = new AsyncLocalStorage()
+		let shared, ticked = "no"
+		export function load(key, ctx) {
+			if (key === "ticked") return ticked
+			if (key === "throw") {
+				process.nextTick(() => { ticked = "yes" })
+				throw new Error("in load")
+			}
+			return storage.run(key, async () => {
+				const own = ctx.get("barrier", key)
+				await (shared ??= own)
+				if (key === "3") process.nextTick(() => { throw new Error("in a tick") })
+				return new Promise((resolve) => process.nextTick(() => resolve(ctx.previousVersion + " " + storage.getStore())))
+			})
+		}`, func(t *testing.T, l js.Loader, b *barrier) {
+		var loads sync.WaitGroup
+		for version, key := range []string{"0", "1", "2"} {
+			loads.Go(func() {
+				r, err := l.Load(t.Context(), loader.Request{Key: key, PreviousVersion: uint64(version) + 1})
+				if want := strconv.Itoa(version+1) + " " + key; err != nil || string(r.Value) != want {
+					t.Errorf("got %q, %v; want %q", r.Value, err, want)
+				}
+			})
+			b.awaitReads(t, 1)
+		}
+		loads.Go(func() { expectError(t, l, "3", "in a tick") })
+		b.awaitReads(t, 1)
+		close(b.opened)
+		loads.Wait()
+		expectError(t, l, "throw", "in load")
+		expectLoad(t, l, "ticked", "yes")
+	})
+}
+
+func TestTicksRunInEveryKindOfCall(t *testing.T) {
+	const prelude = `const tick = (value) => new Promise((resolve) => process.nextTick(resolve, value)); `
+	for kind, source := range map[string]string{
+		"top level": `const value = await tick(1); export const load = () => value`,
+		"thenable":  `export const load = () => ({ then: (resolve) => process.nextTick(resolve, 1) })`,
+		"batch":     `export const load = () => 1, loadAll = () => tick([1])`,
+		"handler":   `export default { fetch: () => tick(new Response("a")) }`,
+		"body":      `export default { fetch: () => new Response(new ReadableStream({ pull: (c) => tick().then(() => c.close()) })) }`,
+	} {
+		if err := openAndLoad(t, js.Spec{Name: "a.js", Source: []byte(prelude + source), Isolation: js.Trusted, Timeout: generous}); err != nil {
+			t.Errorf("%s: %v", kind, err)
+		}
+	}
+}
+
 func TestProcessEnvHasOnlyTheScriptsSettings(t *testing.T) {
 	t.Setenv("OF_THE_SERVICE", "1")
 	inBoth(t, func(t *testing.T, s js.Spec) {

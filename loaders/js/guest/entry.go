@@ -144,7 +144,7 @@ func method(o *goja.Object, name string) goja.Callable {
 func (r *run) invoke(f goja.Callable, this, arg goja.Value, what string) (goja.Value, error) {
 	r.asyncContext.enter(&r.firstFrame)
 	v, err := f(this, arg, r.context)
-	if err != nil {
+	if err := r.drainTicks(err); err != nil {
 		return nil, r.failure(err)
 	}
 	return r.await(v, what)

@@ -46,7 +46,7 @@ func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 		return loader.Outcome{}, err
 	}
 	v, err := e.load(e.this, args...)
-	if err != nil {
+	if err := r.drainTicks(err); err != nil {
 		return loader.Outcome{}, r.failure(err)
 	}
 	if v, err = r.await(v, "the result of fetch"); err != nil {

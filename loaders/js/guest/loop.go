@@ -33,7 +33,7 @@ func (r *run) try(f func() error) error {
 
 // guarded is try with an error that can be handed out.
 func (r *run) guarded(f func() error) error {
-	if err := r.try(f); err != nil {
+	if err := r.drainTicks(r.try(f)); err != nil {
 		return r.failure(err)
 	}
 	return nil
@@ -101,6 +101,9 @@ func (r *run) await(v goja.Value, what string) (goja.Value, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := r.drainTicks(nil); err != nil {
+		return nil, r.failure(err)
+	}
 	for promise.State() == goja.PromiseStatePending && r.uncaught == nil {
 		finish, err := r.suspend(promise, what)
 		if err != nil {
@@ -111,7 +114,7 @@ func (r *run) await(v goja.Value, what string) (goja.Value, error) {
 		} else {
 			finish = r.fireTimer
 		}
-		if err := finish(); err != nil {
+		if err := r.drainTicks(finish()); err != nil {
 			return nil, r.failure(err)
 		}
 	}

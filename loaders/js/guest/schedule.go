@@ -37,6 +37,7 @@ type callState struct {
 type scheduler struct {
 	turn    chan struct{} // the lock, as a channel so that waiting for it can be canceled
 	retired atomic.Bool   // new calls get another runtime
+	ticks   []tick        // guarded by the lock
 
 	mu        sync.Mutex
 	holder    *callState   // written with both mu and the lock held

@@ -18,7 +18,7 @@ type timer struct {
 	id       int64
 	due      time.Time
 	interval time.Duration // 0 for a timer that fires once
-	callback goja.Callable
+	callback native
 	args     []goja.Value
 	frame    *frame
 }
@@ -37,7 +37,7 @@ func (r *run) setTimer(c goja.FunctionCall, repeat bool) goja.Value {
 	}
 	r.checkPending()
 	r.lastTimerID++
-	t := &timer{id: r.lastTimerID, callback: callback, frame: r.asyncContext.frame()}
+	t := &timer{id: r.lastTimerID, callback: r.withoutJobs(c.Argument(0), callback), frame: r.asyncContext.frame()}
 	if len(c.Arguments) > 2 {
 		t.args = slices.Clone(c.Arguments[2:])
 	}
@@ -101,11 +101,23 @@ func (r *run) fireTimer() error {
 	if t.interval > 0 {
 		r.addTimer(t, t.interval)
 	}
-	r.asyncContext.enter(t.frame)
-	_, err := t.callback(r.rt.GlobalObject(), t.args...)
-	if thrown, ok := err.(*goja.Exception); ok {
-		webHost{r}.Uncaught(thrown.Value())
-		return nil
+	return r.try(func() error {
+		r.runCallback(t.frame, func() { t.callback(goja.FunctionCall{This: r.rt.GlobalObject(), Arguments: t.args}) })
+		return r.runTicks()
+	})
+}
+
+// withoutJobs returns f in a form that runs no promise jobs when it returns, so that ticks can come first.
+// A proxy has no such form.
+func (r *run) withoutJobs(f goja.Value, callable goja.Callable) native {
+	if direct, ok := f.Export().(native); ok {
+		return direct
 	}
-	return err
+	return func(c goja.FunctionCall) goja.Value {
+		v, err := callable(c.This, c.Arguments...)
+		if err != nil {
+			r.throw(err)
+		}
+		return v
+	}
 }

@@ -22,6 +22,8 @@ type nodeHost interface {
 	// Stores returns the value that SetStores has set for the current asynchronous context, or nil.
 	Stores() goja.Value
 	SetStores(goja.Value)
+	// QueueTick runs a callback of process.nextTick.
+	QueueTick(callback func())
 }
 
 func nodeParts() []part {
@@ -107,5 +109,10 @@ func nodeHostNatives(r *Realm) members {
 		"environment": host.Environment,
 		"stores":      host.Stores,
 		"setStores":   host.SetStores,
+		"queueTick": func(c goja.FunctionCall) goja.Value {
+			callback := r.nativeOf(c.Argument(0))
+			host.QueueTick(func() { callback(goja.FunctionCall{This: goja.Undefined()}) })
+			return goja.Undefined()
+		},
 	}
 }

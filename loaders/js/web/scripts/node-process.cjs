@@ -2,7 +2,7 @@
 // It also lacks the functions that packages test for and then call, because one that throws would fail a working script:
 // binding, getBuiltinModule, emit, umask, memoryUsage and the other statistics, and those for users and groups.
 
-/** @type {{environment(): Record<string, string>}} */
+/** @type {{environment(): Record<string, string>, queueTick(callback: () => void): void}} */
 const native = require("native");
 const { refuse } = require("./node-unsupported.cjs");
 
@@ -45,7 +45,10 @@ const process = {
   stdout: output("log"),
   stderr: output("error"),
   /** @param {(...args: unknown[]) => void} callback @param {unknown[]} args */
-  nextTick(callback, ...args) { require("./scope.cjs").queueMicrotask(() => callback(...args)); },
+  nextTick(callback, ...args) {
+    if (typeof callback !== "function") require("./node-arguments.cjs").checkType(callback, "callback", "function");
+    native.queueTick(() => callback(...args));
+  },
   /** @param {unknown} warning */
   emitWarning(warning) { console.warn(`${warning}`); },
   on: ignoreListener, once: ignoreListener, off: ignoreListener, addListener: ignoreListener, removeListener: ignoreListener,
