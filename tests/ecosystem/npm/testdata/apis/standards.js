@@ -1,3 +1,4 @@
+"use fallbacks" // some cases expect the error of an unsupported algorithm
 import { bytes, collect, errors, suite } from "../cases.js"
 
 const { subtle } = crypto
