@@ -134,7 +134,11 @@ func TestUnsupportedAPIsAreNamed(t *testing.T) {
 		`node("module").createRequire("/")("left")`:        "Cannot find module 'left'",
 		`node("stream").isDisturbed(new ReadableStream())`: "stream.isDisturbed for a web stream is not supported",
 		`node("crypto").sign(null, "", { key: { kty: "OKP", crv: "Ed25519", x: "A".repeat(43) }, format: "jwk", context: Buffer.of(1) })`: "the option context is not supported",
-		`process.exit(1)`:               "exit",
+		`node("diagnostics_channel").channel("c").subscribe(Object)`:                                                                      "diagnostics_channel.Channel.subscribe is not supported",
+		`node("crypto").createSecretKey("a").toCryptoKey()`:                                                                               "crypto.KeyObject.toCryptoKey is not supported",
+
+		`process.exit(1)`:               "process.exit is not supported",
+		`new console.Console()`:         "console.Console is not supported",
 		`new WebSocket("wss://a.test")`: "WebSocket is not supported by cocache; a loader cannot open sockets",
 		`new HTMLRewriter()`:            "HTMLRewriter is not defined; cocache does not support it, so bundle an HTML parser",
 		`WebAssembly.compile([])`:       "or write a Wasm loader",
@@ -143,6 +147,66 @@ func TestUnsupportedAPIsAreNamed(t *testing.T) {
 	} {
 		if r, err := load(t, "json", prelude+code); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %s, %v; want an error with %q", code, r.Value, err, want)
+		}
+	}
+}
+
+// Packages call these functions if they exist, and do without them otherwise.
+func TestOptionalNodeFunctionsStayAbsent(t *testing.T) {
+	const source = `"use no fallbacks"; export const load = () => [
+		process.release.name === "node", process.binding?.("util"), process.getBuiltinModule?.("fs"), process.emit?.("e"),
+		process.memoryUsage?.(), process.getuid?.(), process.umask?.(), console.createTask?.("t"),
+	].some(Boolean)`
+	expectLoad(t, open(t, js.Spec{Name: "a.js", Source: []byte(source), Isolation: js.Trusted}), "k", "false")
+}
+
+// One call's turn runs the ticks of all the calls that awaited its promise.
+func TestPooledTicksKeepTheirCall(t *testing.T) {
+	withPooled(t, `const storage = new AsyncLocalStorage()
+		let shared, ticked = "no"
+		export function load(key, ctx) {
+			if (key === "ticked") return ticked
+			if (key === "throw") {
+				process.nextTick(() => { ticked = "yes" })
+				throw new Error("in load")
+			}
+			return storage.run(key, async () => {
+				const own = ctx.get("barrier", key)
+				await (shared ??= own)
+				if (key === "3") process.nextTick(() => { throw new Error("in a tick") })
+				return new Promise((resolve) => process.nextTick(() => resolve(ctx.previousVersion + " " + storage.getStore())))
+			})
+		}`, func(t *testing.T, l js.Loader, b *barrier) {
+		var loads sync.WaitGroup
+		for version, key := range []string{"0", "1", "2"} {
+			loads.Go(func() {
+				r, err := l.Load(t.Context(), loader.Request{Key: key, PreviousVersion: uint64(version) + 1})
+				if want := strconv.Itoa(version+1) + " " + key; err != nil || string(r.Value) != want {
+					t.Errorf("got %q, %v; want %q", r.Value, err, want)
+				}
+			})
+			b.awaitReads(t, 1)
+		}
+		loads.Go(func() { expectError(t, l, "3", "in a tick") })
+		b.awaitReads(t, 1)
+		close(b.opened)
+		loads.Wait()
+		expectError(t, l, "throw", "in load")
+		expectLoad(t, l, "ticked", "yes")
+	})
+}
+
+func TestTicksRunInEveryKindOfCall(t *testing.T) {
+	const prelude = `const tick = (value) => new Promise((resolve) => process.nextTick(resolve, value)); `
+	for kind, source := range map[string]string{
+		"top level": `const value = await tick(1); export const load = () => value`,
+		"thenable":  `export const load = () => ({ then: (resolve) => process.nextTick(resolve, 1) })`,
+		"batch":     `export const load = () => 1, loadAll = () => tick([1])`,
+		"handler":   `export default { fetch: () => tick(new Response("a")) }`,
+		"body":      `export default { fetch: () => new Response(new ReadableStream({ pull: (c) => tick().then(() => c.close()) })) }`,
+	} {
+		if err := openAndLoad(t, js.Spec{Name: "a.js", Source: []byte(prelude + source), Isolation: js.Trusted, Timeout: generous}); err != nil {
+			t.Errorf("%s: %v", kind, err)
 		}
 	}
 }
