@@ -238,7 +238,8 @@ func basicAuth(credentials string) string {
 }
 
 func TestReaderCannotPutASecretIntoBasicCredentials(t *testing.T) {
-	f := newFetcher(t, FetchConfig{Origins: []string{forbidden(t)}, Networks: loopback, Secrets: map[string]FetchSecret{"k": {Value: apiKey}}})
+	origins := []string{forbidden(t)}
+	f := newFetcher(t, FetchConfig{Origins: origins, Networks: loopback, Secrets: map[string]FetchSecret{"k": {Value: apiKey, Origins: origins}}})
 	header := basicAuth("admin:{{secret:k}}")
 	for _, key := range []string{"admin:{{secret:k}}", "user/" + header} {
 		_, err := f.Begin().Do(WithKey(t.Context(), key), FetchRequest{URL: f.origins[0].String(), Header: http.Header{"Authorization": {header}}})
