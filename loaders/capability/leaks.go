@@ -149,12 +149,8 @@ func (f *Fetcher) partsOf(r loader.Result) [][]byte {
 func (s secret) occursIn(text []byte) (found bool) {
 	isWord := s.isWord()
 	find(text, s.forms(), func(start, end int) {
-		switch {
-		case len(s.core()) < minWordLength:
-			found = found || start > 0 && text[start-1] == '=' && standsAlone(text, start, end)
-		default:
-			found = found || !isWord || standsAlone(text, start, end)
-		}
+		isInPlace := len(s.core()) >= minWordLength || start > 0 && text[start-1] == '='
+		found = found || isInPlace && (!isWord || standsAlone(text, start, end))
 	})
 	find(text, s.encodings(), func(int, int) { found = true })
 	return found

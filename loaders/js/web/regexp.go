@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2"
-	"github.com/dlclark/regexp2/v2/syntax"
 	"github.com/dop251/goja"
 )
 
@@ -115,7 +115,13 @@ func mayReadLastMatch(script string) bool {
 // occurrences yields the text around each use of a name, unless it is part of a longer word. It is much faster than a
 // pattern that begins with \b.
 func occurrences(script, name string) iter.Seq2[string, string] {
-	isWord := func(i int) bool { return i >= 0 && i < len(script) && syntax.IsECMAWordChar(rune(script[i])) }
+	isWord := func(i int) bool {
+		if i < 0 || i >= len(script) {
+			return false
+		}
+		c := rune(script[i])
+		return c == '_' || c < utf8.RuneSelf && (unicode.IsLetter(c) || unicode.IsDigit(c))
+	}
 	return func(yield func(before, after string) bool) {
 		for end := 0; ; {
 			next := strings.Index(script[end:], name)
