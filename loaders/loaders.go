@@ -297,6 +297,9 @@ func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loa
 				places, part = append(places, i), append(part, req)
 			}
 		}
+		if part == nil {
+			continue
+		}
 		loaded, err := g.loadAll(ctx, part)
 		for n, i := range places {
 			out[i].Err = err

@@ -50,7 +50,7 @@ func (b *FetchBudget) Read(ctx context.Context, r Reader, namespace, key string)
 	if r == nil {
 		return Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, ErrDenied)
 	}
-	v, found, err = r.Read(ctx, namespace, key)
+	v, found, err = r.Read(withoutKey(ctx), namespace, key)
 	b.noteText(v.Value)
 	b.noteError(err)
 	return v, found, err

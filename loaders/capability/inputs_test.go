@@ -1,6 +1,7 @@
 package capability
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -71,5 +72,25 @@ func TestReaderCannotDirectASecretIntoAHeader(t *testing.T) {
 		if errors.Is(err, ErrDenied) != isRefused {
 			t.Errorf("%s: %v", key, err)
 		}
+	}
+}
+
+type readerFunc func(context.Context)
+
+func (f readerFunc) Read(ctx context.Context, _, _ string) (Read, bool, error) {
+	f(ctx)
+	return Read{}, false, nil
+}
+
+func TestKeyDoesNotRestrictAnotherNamespace(t *testing.T) {
+	origin, got := linker(t, nil)
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey}}}, origin)
+	other := readerFunc(func(ctx context.Context) {
+		if _, err := f.Begin().Do(WithKey(ctx, "rates"), FetchRequest{URL: origin.URL + "/?key={{secret:k}}"}); err != nil {
+			t.Error(err)
+		}
+	})
+	if _, _, err := f.Begin().Read(WithKey(t.Context(), "{{secret:k}}"), other, "other", "rates"); err != nil || *got != "/?key="+apiKey {
+		t.Errorf("the origin got %s; %v", *got, err)
 	}
 }

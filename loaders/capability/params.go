@@ -42,6 +42,16 @@ func WithKey(ctx context.Context, key string) context.Context {
 	return ctx
 }
 
+// withoutKey undoes WithKey for the load of another namespace, which has a key and readers of its own.
+func withoutKey(ctx context.Context) context.Context {
+	for _, mark := range [...]any{untrustedKey{}, maskedKey{}} {
+		if ctx.Value(mark) != nil {
+			ctx = context.WithValue(ctx, mark, nil)
+		}
+	}
+	return ctx
+}
+
 func hasUntrustedKey(ctx context.Context) bool { return ctx.Value(untrustedKey{}) != nil }
 
 // maxPlaceholders bounds how much substitution can enlarge a request.
