@@ -11,7 +11,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -32,10 +31,10 @@ const (
 
 var (
 	// anyEscape matches those of URLs, JSON and HTML. A loader decodes some of them before it follows a link.
-	anyEscape = regexp.MustCompile(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
-	lastWord  = regexp.MustCompile(`([\w.-]{1,24})[^\w.-]*$`)
+	anyEscape = lazyRegexp(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
+	lastWord  = lazyRegexp(`([\w.-]{1,24})[^\w.-]*$`)
 	// maskInURL matches asterisks, or a placeholder or its remains, which a URL library may have encoded.
-	maskInURL = regexp.MustCompile(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
+	maskInURL = lazyRegexp(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
 )
 
 // echoPlace is where an origin has repeated a secret.
@@ -51,8 +50,8 @@ type echoSource struct {
 }
 
 func labelOf[T string | []byte](before T) string {
-	text := anyEscape.ReplaceAllString(string(before[max(len(before)-labelWindow, 0):]), " ")
-	if m := lastWord.FindStringSubmatch(text); m != nil {
+	text := anyEscape().ReplaceAllString(string(before[max(len(before)-labelWindow, 0):]), " ")
+	if m := lastWord().FindStringSubmatch(text); m != nil {
 		return m[1]
 	}
 	return ""
@@ -214,7 +213,7 @@ func (e *echoes) restore(text string, h *hop, fill func(s secret, label string) 
 	}
 	var out strings.Builder
 	end := 0
-	for _, at := range maskInURL.FindAllStringIndex(text, maxPlaceholders) {
+	for _, at := range maskInURL().FindAllStringIndex(text, maxPlaceholders) {
 		label := labelOf(text[:at[0]])
 		sources := e.places[echoPlace{label, unescape(text[at[0]:at[1]])}]
 		if sources == nil {

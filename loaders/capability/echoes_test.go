@@ -278,7 +278,7 @@ func FuzzEchoes(f *testing.F) {
 		resp := FetchResponse{Body: []byte(before + "=" + value + "&" + after)}
 		_ = load.hideSecrets(context.Background(), &resp, origin{})
 		restored, _ := load.echoes.restore(string(resp.Body), new(hop), func(s secret, _ string) (string, error) { return s.value, nil })
-		isAmbiguous := strings.Contains(before+after, value) || maskInURL.MatchString(before+after)
+		isAmbiguous := strings.Contains(before+after, value) || maskInURL().MatchString(before+after)
 		if strings.Contains(string(resp.Body), value) || !isAmbiguous && restored != before+"="+value+"&"+after {
 			t.Errorf("masked as %q, and restored as %q", resp.Body, restored)
 		}

@@ -8,7 +8,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -156,20 +155,20 @@ func (s secret) occursIn(text []byte) (found bool) {
 	return found
 }
 
-var plainWord = regexp.MustCompile(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
+var plainWord = lazyRegexp(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
 
 // isWord reports whether the secret can be part of other words, as the password "elastic" is of "elasticsearch".
 func (s secret) isWord() bool {
-	return len(s.core()) < minMaskLength || plainWord.MatchString(s.core())
+	return len(s.core()) < minMaskLength || plainWord().MatchString(s.core())
 }
 
-var endsWithEscape = regexp.MustCompile(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
+var endsWithEscape = lazyRegexp(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
 
 // standsAlone reports whether text[start:end] is not a part of a longer word. In a binary format, a string's
 // neighbors can look like letters. Protocol Buffers, MessagePack and CBOR have its length in the low bits before it.
 func standsAlone(text []byte, start, end int) bool {
 	isInWord := func(i int) bool { return i >= 0 && i < len(text) && escapes.IsNeverEscaped(text[i]) }
-	if !isInWord(end) && (!isInWord(start) || !isInWord(start-1) || endsWithEscape.Match(text[max(start-len(`\u003d`), 0):start])) {
+	if !isInWord(end) && (!isInWord(start) || !isInWord(start-1) || endsWithEscape().Match(text[max(start-len(`\u003d`), 0):start])) {
 		return true
 	}
 	isString := start > 0 && (int(text[start-1]&0x1f) == end-start || text[start-1] == '=')

@@ -19,7 +19,7 @@ var formStart = regexp.MustCompile(`^[\w.%\[\]-]+=`)
 var placeholderStart = sync.OnceValue(func() *regexp.Regexp { return echoPattern("{{secret") })
 
 // asterisks matches the mask of a secret, or the empty braces that stand for one, in any percent-encoding.
-var asterisks = regexp.MustCompile(`(?i)(\*|%(25)*2A){6}|(\{|%(25)*7B)(\}|%(25)*7D)`)
+var asterisks = lazyRegexp(`(?i)(\*|%(25)*2A){6}|(\{|%(25)*7B)(\}|%(25)*7D)`)
 
 type (
 	untrustedKey struct{}
@@ -36,7 +36,7 @@ func WithKey(ctx context.Context, key string) context.Context {
 	if isWritten || placeholder.OccursEscaped([]byte(key)) {
 		return context.WithValue(ctx, untrustedKey{}, true)
 	}
-	if strings.ContainsAny(key, "*{%") && asterisks.MatchString(key) {
+	if strings.ContainsAny(key, "*{%") && asterisks().MatchString(key) {
 		return context.WithValue(ctx, maskedKey{}, true)
 	}
 	return ctx
