@@ -162,7 +162,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	databases.PositionPerQuery = s.Namespaces != nil
 	granted := capability.Set{
 		Namespace: s.Namespace, Settings: s.Settings, Secrets: s.Exposed,
-		Log: slog.New(tokenFilter{guestLog.Handler(), fetch}), Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
+		Log: slog.New(secretFilter{guestLog.Handler(), fetch}), Fetch: fetch, Namespaces: s.Namespaces, Databases: databases,
 	}
 	if s.Stubs != nil {
 		granted.Databases = s.Stubs
@@ -249,7 +249,7 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 
 // withoutSecrets returns what a reader may get of a call's outcome.
 func (g guarded) withoutSecrets(key string, r loader.Result, err error) (loader.Result, error) {
-	err = g.fetch.Tokens().Error(g.secrets.Error(err))
+	err = g.fetch.Redactor().Error(g.secrets.Error(err))
 	if refused := g.fetch.CheckOutcome(key, r, err); refused != nil {
 		return loader.Result{}, refused
 	}

@@ -51,17 +51,31 @@ func (set *secretSet) add(s secret) {
 	}
 	kept = append(kept, s)
 	set.secrets = kept
-	var tokens []string
+	var texts []string
 	for _, s := range kept {
-		if s.tokens != nil {
-			tokens = append(tokens, s.value)
+		if s.isHidden() {
+			texts = append(append(texts, s.value), encodedTexts(s.core())...)
 		}
 	}
-	set.redactor.Store(redact.New(tokens...))
+	set.redactor.Store(redact.New(texts...))
 }
 
-// Tokens returns a redactor for the OAuth tokens in use, which the configuration does not have. It may be nil.
-func (f *Fetcher) Tokens() *redact.Redactor { return f.watched.redactor.Load() }
+// Redactor knows the hidden secrets in use, with their encodings and the OAuth tokens. It may be nil.
+func (f *Fetcher) Redactor() *redact.Redactor { return f.watched.redactor.Load() }
+
+// RedactLine removes from a guest's log line whatever CheckOutcome would refuse in its result.
+func (f *Fetcher) RedactLine(line string) string {
+	watched := f.watched.all()
+	if len(watched) == 0 {
+		return line
+	}
+	text := []byte(f.Redactor().Text(line)) // only this finds a secret in which the line was cut
+	masked := slices.Clone(text)
+	for _, s := range watched {
+		s.locate(text, func(start, end int) { overwrite(masked[start:end]) })
+	}
+	return string(masked)
+}
 
 func (set *secretSet) all() []secret {
 	set.mu.Lock()
@@ -144,15 +158,21 @@ func (f *Fetcher) partsOf(r loader.Result) [][]byte {
 	return parts
 }
 
-// occursIn looks for every form of the secret. One that can be part of other words counts only if it stands alone.
 func (s secret) occursIn(text []byte) (found bool) {
+	s.locate(text, func(int, int) { found = true })
+	return found
+}
+
+// locate finds every form of the secret. One that can be part of other words counts only if it stands alone.
+func (s secret) locate(text []byte, found func(start, end int)) {
 	isWord := s.isWord()
 	find(text, s.forms(), func(start, end int) {
 		isInPlace := len(s.core()) >= minWordLength || start > 0 && text[start-1] == '='
-		found = found || isInPlace && (!isWord || standsAlone(text, start, end))
+		if isInPlace && (!isWord || standsAlone(text, start, end)) {
+			found(start, end)
+		}
 	})
-	find(text, s.encodings(), func(int, int) { found = true })
-	return found
+	find(text, s.encodings(), found)
 }
 
 var plainWord = lazyRegexp(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)

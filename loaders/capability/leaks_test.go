@@ -75,12 +75,26 @@ func TestUnmaskedEchoStaysOutOfTheOutput(t *testing.T) {
 		if err := f.CheckOutcome("", loader.Result{Value: body}, nil); string(body) != tt.body || (err != nil) != tt.isRefused {
 			t.Errorf("%s: the loader got %s, and returning it gives %v", tt.body, body, err)
 		}
+		line, isUnrelated := f.RedactLine(tt.body), !tt.isRefused && !strings.Contains(tt.body, tt.secret.Value)
+		if isUnrelated && line != tt.body || f.CheckOutcome("", loader.Result{Value: []byte(line)}, nil) != nil {
+			t.Errorf("%s is logged as %s", tt.body, line)
+		}
 		if err := f.CheckOutcome("", loader.Result{}, errors.New(tt.body)); (err != nil) != tt.isRefused {
 			t.Errorf("throwing %s gives %v", tt.body, err)
 		}
 		if err := f.CheckOutcome("", loader.Result{}, &loader.Error{Code: tt.body}); (err != nil) != tt.isRefused {
 			t.Errorf("the error code %s gives %v", tt.body, err)
 		}
+	}
+}
+
+func TestLogLineThatIsCutInAnEncodedSecret(t *testing.T) {
+	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey, Params: []string{"key"}}}})
+	const kept = 12
+	encoded := base64.StdEncoding.EncodeToString([]byte(apiKey))
+	line := loader.Clean(strings.Repeat(".", loader.MaxMessage-kept) + encoded)
+	if got := f.RedactLine(line); !strings.HasSuffix(line, encoded[:kept]) || !strings.HasSuffix(got, ".(secret)") {
+		t.Errorf("the line ends with %s", got[len(got)-2*kept:])
 	}
 }
 
