@@ -31,6 +31,7 @@ type duplex interface {
 // conn is a connection of a Listener.
 type conn struct {
 	duplex
+	direct   io.ReadWriter // of duplex
 	crowd    *crowd
 	patience patience
 	claims   atomic.Int32
@@ -69,7 +70,7 @@ func (c *conn) beginStream() {
 
 // Read hands on nothing that comes after Close: nobody could answer it.
 func (c *conn) Read(b []byte) (int, error) {
-	n, err := c.duplex.Read(b)
+	n, err := c.direct.Read(b)
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 		c.ended.Store(true)
 	}
@@ -89,13 +90,13 @@ func (c *conn) Write(b []byte) (written int, err error) {
 		defer runtime.Gosched()
 	}
 	if c.owned.Load() {
-		return c.duplex.Write(b)
+		return c.direct.Write(b)
 	}
 	for {
 		if err := c.arm(); err != nil {
 			return written, err
 		}
-		n, err := c.duplex.Write(b[written:])
+		n, err := c.direct.Write(b[written:])
 		written += n
 		if !c.retries(int64(n), err) {
 			return written, err

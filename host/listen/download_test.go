@@ -36,7 +36,8 @@ func (s *fullSocket) Write(b []byte) (int, error) {
 func TestSlowStreamedDownload(t *testing.T) {
 	for rate, completes := range map[int]bool{0: false, 1 << 10: false, progress / 60: true, 16 << 10: true} {
 		synctest.Test(t, func(t *testing.T) {
-			c := &conn{crowd: newCrowd(0), duplex: &fullSocket{rate: rate, start: time.Now()}, patience: patience{transfer: time.Minute}}
+			socket := &fullSocket{rate: rate, start: time.Now()}
+			c := &conn{crowd: newCrowd(0), duplex: socket, direct: socket, patience: patience{transfer: time.Minute}}
 			piece := make([]byte, 32<<10)
 			var err error
 			for sent := 0; sent < 8<<20 && err == nil; sent += len(piece) {

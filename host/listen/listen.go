@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/internal/rawsocket"
 	"github.com/cocache/cocache/runtime/notice"
 )
 
@@ -106,7 +107,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 // admit takes a connection in. The TLS handshake is made by its first Read or Write,
 // within their deadlines.
 func (l *Listener) admit(raw duplex) net.Conn {
-	c := &conn{duplex: raw, crowd: l.crowd, patience: l.patience, isTLS: l.identity != nil}
+	c := &conn{duplex: raw, direct: rawsocket.Direct(raw), crowd: l.crowd, patience: l.patience, isTLS: l.identity != nil}
 	l.crowd.enter(c, func() {
 		if l.refused.Due() {
 			l.log.Warn("connection limit reached; new clients wait. Raise max-connections or the open file limit (ulimit -n)", "limit", l.crowd.max)

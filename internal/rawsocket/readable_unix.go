@@ -22,11 +22,8 @@ func ReadableFunc(socket net.Conn) func() bool {
 	}
 	raw, rawErr := sc.SyscallConn()
 	var peekErr error
-	peek := func(fd uintptr) {
-		var b [1]byte
-		_, _, peekErr = syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK)
-	}
+	check := func(fd uintptr) { peekErr = peek(fd) }
 	return func() bool {
-		return rawErr != nil || raw.Control(peek) != nil || peekErr != syscall.EAGAIN && peekErr != syscall.EINTR
+		return rawErr != nil || raw.Control(check) != nil || peekErr != syscall.EAGAIN && peekErr != syscall.EINTR
 	}
 }

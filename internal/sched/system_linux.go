@@ -3,17 +3,17 @@ package sched
 import (
 	"os"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
 func threadCPUTime() time.Duration { return readClock(unix.CLOCK_THREAD_CPUTIME_ID) }
 
+// readClock makes a raw call, for the reason that package rawsocket gives.
 func readClock(id int32) time.Duration {
 	var t unix.Timespec
-	if unix.ClockGettime(id, &t) != nil {
-		return 0
-	}
+	_, _, _ = unix.RawSyscall(unix.SYS_CLOCK_GETTIME, uintptr(id), uintptr(unsafe.Pointer(&t)), 0) // a failure leaves 0
 	return time.Duration(t.Nano())
 }
 

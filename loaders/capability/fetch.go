@@ -98,6 +98,7 @@ type FetchSecret struct {
 // value and nil deny everything.
 type Fetcher struct {
 	origins     origins
+	listed      map[string]origin // those without a wildcard, by their normal form
 	networks    []netip.Prefix
 	maxRequests int
 	maxBytes    int64
@@ -136,6 +137,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	}
 	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes, underPlan: c.UnderPlan}
 	f.handlerOrigin = c.HandlerOrigin
+	f.listed = allowed.byText()
 	for _, p := range c.Networks {
 		f.networks = append(f.networks, unmapPrefix(p))
 	}

@@ -12,12 +12,13 @@ import (
 )
 
 // offlineFetcher is used only to check and prepare requests. It sends none.
-func offlineFetcher(f *testing.F, c FetchConfig) *Fetcher {
+func offlineFetcher(tb testing.TB, c FetchConfig) *Fetcher {
+	tb.Helper()
 	fetcher, err := NewFetcher(c)
 	if err != nil {
-		f.Fatal(err)
+		tb.Fatal(err)
 	}
-	f.Cleanup(func() { _ = fetcher.Close() })
+	tb.Cleanup(func() { _ = fetcher.Close() })
 	return fetcher
 }
 

@@ -2,7 +2,6 @@ package capability
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,8 +17,9 @@ import (
 
 // hop is one request on the way through redirects.
 type hop struct {
-	url         *weburl.URL // with secret placeholders, if the guest wrote it
-	path, query string      // as they are sent
+	url         string // without its fragment, and with secret placeholders if the guest wrote it
+	host        string // of url
+	path, query string // as they are sent
 	origin      origin
 	method      string
 	header      http.Header
@@ -62,9 +62,29 @@ func (f *Fetcher) firstHop(r FetchRequest, own ownHost) (*hop, error) {
 	return h, nil
 }
 
-// allowed parses a URL, relative to base unless that is nil, and returns a hop to
-// it if its origin may be fetched.
+// allowed returns a hop to a URL if its origin may be fetched. The URL is relative to base, unless that is nil.
 func (f *Fetcher) allowed(text string, base *weburl.URL, own ownHost) (*hop, error) {
+	if h := f.plainHop(text, own); h != nil {
+		return h, nil
+	}
+	return f.parsedHop(text, base, own)
+}
+
+// plainHop spares most URLs the parser. It returns nil unless the URL begins with an allowed origin in its
+// normal form, and the parser would change nothing in the rest.
+func (f *Fetcher) plainHop(text string, own ownHost) *hop {
+	_, rest, _ := strings.Cut(text, "://")
+	host, _, _ := strings.Cut(rest, "/")
+	target := rest[len(host):]
+	o, isListed := f.listed[text[:len(text)-len(target)]]
+	if !isListed || host == own.host || !weburl.IsPlainTarget(target) {
+		return nil
+	}
+	path, query, _ := strings.Cut(target, "?")
+	return &hop{url: text, host: host, origin: o, path: path, query: query, own: own}
+}
+
+func (f *Fetcher) parsedHop(text string, base *weburl.URL, own ownHost) (*hop, error) {
 	asked, err := weburl.Parse(text, base)
 	if err != nil {
 		return nil, fmt.Errorf("fetch: %w: invalid URL: %w", ErrBadRequest, err)
@@ -84,7 +104,7 @@ func (f *Fetcher) allowed(text string, base *weburl.URL, own ownHost) (*hop, err
 	case !f.origins.match(o) && (f.pool == nil || f.pool.stub == nil):
 		return nil, &deniedError{what: "fetch " + o.String(), setting: settingHTTP}
 	}
-	h := &hop{url: u, origin: o, path: u.Pathname(), query: u.Query(), own: own}
+	h := &hop{url: u.Href(true), host: u.Host(), origin: o, path: u.Pathname(), query: u.Query(), own: own}
 	if u != asked {
 		h.public = asked
 	}
@@ -92,7 +112,7 @@ func (f *Fetcher) allowed(text string, base *weburl.URL, own ownHost) (*hop, err
 }
 
 func checkMethod(method string) (string, error) {
-	if method == "" {
+	if method == "" || method == http.MethodGet {
 		return http.MethodGet, nil
 	}
 	upper := strings.ToUpper(method)
@@ -148,8 +168,8 @@ func (h *hop) checkHeader(in http.Header) (http.Header, error) {
 func (h *hop) checkOwnHeader(name, value string) error {
 	switch lower := strings.ToLower(value); {
 	case name == "Host":
-		if lower != h.url.Host() && lower != h.origin.address() && (lower != h.own.host || lower == "") { // a handler copies its own
-			return fmt.Errorf("fetch: %w: the Host header %.100q does not match the URL's host %s", ErrBadRequest, value, h.url.Host())
+		if lower != h.host && lower != h.origin.address() && (lower != h.own.host || lower == "") { // a handler copies its own
+			return fmt.Errorf("fetch: %w: the Host header %.100q does not match the URL's host %s", ErrBadRequest, value, h.host)
 		}
 	case name == "Content-Length":
 		if value != strconv.Itoa(len(h.body)) {
@@ -166,7 +186,7 @@ func (h *hop) checkOwnHeader(name, value string) error {
 // request builds the request without parsing the URL again: net/url would re-encode
 // the path from its decoded form, which turns %2F into a separator.
 func (h *hop) request(header http.Header, proxied bool) *http.Request {
-	u := &url.URL{Scheme: h.origin.scheme, Host: h.url.Host(), RawQuery: h.query}
+	u := &url.URL{Scheme: h.origin.scheme, Host: h.host, RawQuery: h.query}
 	setPath(u, h.path, proxied)
 	req := &http.Request{Method: h.method, URL: u, Header: header, ContentLength: int64(len(h.body))}
 	if h.needsH2C() {
@@ -208,7 +228,11 @@ func isRedirect(status int) bool {
 // nextHop is where an answer points, if that is allowed. What proves who asks
 // does not travel to another origin.
 func (f *Fetcher) nextHop(h *hop, status int, location string, mask secretMask) (*hop, error) {
-	next, err := f.allowed(location, cmp.Or(h.public, h.url), h.own)
+	base := h.public
+	if base == nil {
+		base, _ = weburl.Parse(h.url, nil) // nil if escaping has made it too long, so that a relative location fails
+	}
+	next, err := f.allowed(location, base, h.own)
 	if err != nil {
 		return nil, fmt.Errorf("follow redirect of %s: %w", h.origin, err)
 	}

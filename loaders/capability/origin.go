@@ -123,6 +123,17 @@ func isAddress(host string) bool {
 	return err == nil
 }
 
+// byText leaves out those with a wildcard.
+func (os origins) byText() map[string]origin {
+	texts := make(map[string]origin, len(os))
+	for _, o := range os {
+		if !strings.HasPrefix(o.host, "*") {
+			texts[o.String()] = o
+		}
+	}
+	return texts
+}
+
 func (os origins) match(o origin) bool {
 	_, ok := os.find(o)
 	return ok

@@ -89,7 +89,7 @@ func (h *hop) hideOrigin(resp *FetchResponse) {
 	resp.URL = h.public.Href(true)
 	for _, name := range [...]string{"Location", "Content-Location"} {
 		to, err := weburl.Parse(resp.Header.Get(name), nil)
-		if err == nil && to.Host() == h.url.Host() {
+		if err == nil && to.Host() == h.host {
 			fragment := strings.TrimPrefix(to.Href(false), to.Href(true))
 			resp.Header.Set(name, h.public.Scheme()+"://"+h.own.host+pathAndQuery(to)+fragment)
 		}

@@ -88,7 +88,7 @@ func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transp
 	if p.proxy != nil {
 		p.proxy.configure(t)
 	}
-	t.DialContext = p.traffic.count(p.tenant.limit(t.DialContext))
+	t.DialContext = p.tenant.limit(p.traffic.count(t.DialContext))
 	return t
 }
 

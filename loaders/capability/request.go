@@ -234,7 +234,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 		return FetchResponse{}, nil, fetchError(h.origin, err)
 	}
 	_, reason, _ := strings.Cut(resp.Status, " ")
-	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url.Href(true), Header: resp.Header, Body: body,
+	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url, Header: resp.Header, Body: body,
 		Trailer: trailersOf(resp), Proto: resp.Proto, Uncompressed: resp.Uncompressed}, nil, nil
 }
 

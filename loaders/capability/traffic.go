@@ -3,8 +3,11 @@ package capability
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"sync/atomic"
+
+	"github.com/cocache/cocache/internal/rawsocket"
 )
 
 // traffic counts the bytes on a Fetcher's connections, including headers and TLS.
@@ -17,20 +20,21 @@ func (t *traffic) count(dial dialFunc) dialFunc {
 		if err != nil {
 			return nil, err
 		}
-		return countedConn{conn, t}, nil
+		return &countedConn{conn, rawsocket.Direct(conn), t}, nil
 	}
 }
 
 type countedConn struct {
 	net.Conn
+	direct  io.ReadWriter // of Conn
 	traffic *traffic
 }
 
 // NetConn serves rawsocket.ReadableFunc.
-func (c countedConn) NetConn() net.Conn { return c.Conn }
+func (c *countedConn) NetConn() net.Conn { return c.Conn }
 
 // CloseWrite lets an upgraded connection pass on the end of its client's data.
-func (c countedConn) CloseWrite() error { return closeWrite(c.Conn) }
+func (c *countedConn) CloseWrite() error { return closeWrite(c.Conn) }
 
 func closeWrite(conn any) error {
 	if half, ok := conn.(interface{ CloseWrite() error }); ok {
@@ -39,14 +43,14 @@ func closeWrite(conn any) error {
 	return errors.ErrUnsupported
 }
 
-func (c countedConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+func (c *countedConn) Read(b []byte) (int, error) {
+	n, err := c.direct.Read(b)
 	c.traffic.received.Add(uint64(n))
 	return n, err
 }
 
-func (c countedConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
+func (c *countedConn) Write(b []byte) (int, error) {
+	n, err := c.direct.Write(b)
 	c.traffic.sent.Add(uint64(n))
 	return n, err
 }

@@ -64,6 +64,22 @@ func Parse(input string, base *URL) (*URL, error) {
 	return nil, errors.New("the host is not a valid domain name or IP address")
 }
 
+// IsPlainTarget reports whether Parse would accept a path with its query after any valid origin, and leave it as it is.
+// It is fast, and also false for some that Parse would not change.
+func IsPlainTarget(target string) bool {
+	for i := range len(target) {
+		c := target[i]
+		isAlphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+		if !isAlphanumeric && strings.IndexByte("/-._~%?&=,:+@", c) < 0 {
+			return false
+		}
+	}
+	path, _, _ := strings.Cut(target, "?")
+	mayHaveDotSegment := strings.Contains(path, "/.") || strings.Contains(path, "/%2")
+	fits := len(target) <= maxLength-maxAuthority-len("https://") && strings.Count(path, "/") <= maxSlashes-len("//")
+	return strings.HasPrefix(path, "/") && !mayHaveDotSegment && fits
+}
+
 // CheckLength rejects a URL, or a component of one, that is too long to parse.
 func CheckLength(input string) error {
 	if len(input) > maxLength {

@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/rawsocket"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -142,7 +143,7 @@ func launch(command []string) (*Process, error) {
 	}
 	defer theirs.Close()
 	p := &Process{
-		cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(ours), stderr: &lastWords{},
+		cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(rawsocket.Direct(ours)), stderr: &lastWords{},
 		outbox:    make(chan wire.Message, maxQueued),
 		callTable: &callTable{loading: map[uint64]chan *wire.Ready{}, calls: map[uint64]*call{}, stopping: map[uint64]*stoppingCall{}},
 		exited:    make(chan struct{}), failed: make(chan struct{}),

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/cocache/cocache/internal/rawsocket"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
 	"github.com/cocache/cocache/runtime/loader"
@@ -45,7 +46,7 @@ func Serve() error {
 		return fmt.Errorf("start worker: %w", err)
 	}
 	s := &server{
-		conn: wire.NewConn(socket), data: data, unconfined: confine(), tuner: newTuner(),
+		conn: wire.NewConn(rawsocket.Direct(socket)), data: data, unconfined: confine(), tuner: newTuner(),
 		threads: make(chan struct{}, maxExecuting), scripts: map[uint64]*script{},
 		stops: map[uint64]context.CancelFunc{}, replies: map[uint64]chan *wire.Reply{},
 	}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -147,8 +148,8 @@ func (c *Call) startFetch(req capability.FetchRequest, reserved int64) int32 {
 		resp, err := budget.Do(ctx, req)
 		x.info, x.rest, x.err = fetchInfo(resp), resp.Body, err
 		x.trailers = headerLines(resp.Trailer)
-		x.details = fmt.Sprintf("status-text: %s\nproto: %s\nuncompressed: %t\n",
-			resp.StatusText, resp.Proto, resp.Uncompressed)
+		x.details = "status-text: " + resp.StatusText + "\nproto: " + resp.Proto +
+			"\nuncompressed: " + strconv.FormatBool(resp.Uncompressed) + "\n"
 	})
 	return c.addHandle(x)
 }
@@ -182,14 +183,16 @@ func parseFetch(s string) (r capability.FetchRequest, ok bool) {
 // fetchInfo writes `STATUS SP final-URL LF (name: value LF)*`. The host's HTTP
 // client has refused line breaks in names and values.
 func fetchInfo(r capability.FetchResponse) string {
-	return fmt.Sprintf("%d %s\n%s", r.Status, r.URL, headerLines(r.Header))
+	return strconv.Itoa(r.Status) + " " + r.URL + "\n" + headerLines(r.Header)
 }
 
 func headerLines(h http.Header) string {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(h)) {
 		for _, v := range h[name] {
-			fmt.Fprintf(&b, "%s: %s\n", name, v)
+			for _, part := range [...]string{name, ": ", v, "\n"} {
+				b.WriteString(part)
+			}
 		}
 	}
 	return b.String()

@@ -46,7 +46,7 @@ func Dial(ctx context.Context, address string, dialer *net.Dialer, config *tls.C
 		}
 		return nil, &NotSentError{err}
 	}
-	return &conn{Conn: opened, readable: rawsocket.ReadableFunc(opened)}, nil
+	return &conn{Conn: opened, direct: rawsocket.Direct(opened), readable: rawsocket.ReadableFunc(opened)}, nil
 }
 
 // noTLSReply reports whether the server accepted the connection but did not answer in TLS.
@@ -65,9 +65,10 @@ func noTLSReply(err error) bool {
 //     pipelining connection has no deadline, and its reader notices a close by itself.
 type conn struct {
 	net.Conn
-	readable func() bool // of the socket below TLS
-	answered atomic.Bool // the server has replied to the handshake
-	idle     atomic.Bool // the next write starts a synchronous round trip
+	direct   io.ReadWriter // of Conn
+	readable func() bool   // of the socket below TLS
+	answered atomic.Bool   // the server has replied to the handshake
+	idle     atomic.Bool   // the next write starts a synchronous round trip
 }
 
 func (c *conn) SetDeadline(deadline time.Time) error {
@@ -80,7 +81,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	if c.idle.Swap(false) && c.readable() {
 		return 0, &NotSentError{errClosedIdle}
 	}
-	n, err := c.Conn.Write(p)
+	n, err := c.direct.Write(p)
 	if err != nil && !c.answered.Load() {
 		err = handshakeError(err)
 	}
@@ -88,7 +89,7 @@ func (c *conn) Write(p []byte) (int, error) {
 }
 
 func (c *conn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
+	n, err := c.direct.Read(p)
 	switch {
 	case c.answered.Load():
 	case n > 0 && strings.IndexByte(replyTypes, p[0]) < 0:
