@@ -249,7 +249,7 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 
 // withoutSecrets returns what a reader may get of a call's outcome.
 func (g guarded) withoutSecrets(key string, r loader.Result, err error) (loader.Result, error) {
-	err = g.fetch.Redactor().Error(g.secrets.Error(err))
+	err = g.secrets.Error(g.fetch.Redactor().Error(err))
 	if refused := g.fetch.CheckOutcome(key, r, err); refused != nil {
 		return loader.Result{}, refused
 	}
@@ -282,25 +282,45 @@ type guardedBatch struct {
 	batch loader.BatchLoader
 }
 
-// LoadAll loads the keys that have a placeholder in a call of their own, because they restrict its requests.
+// LoadAll keeps a placeholder from failing other keys than its own, because it restricts the requests of a whole call.
+// The keys that have one are loaded apart from the others. A call that has received one is repeated in halves.
 func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
-	isSuspect := func(req loader.Request) bool { return g.fetch.KeyHasPlaceholder(capability.WithKey(ctx, req.Key)) }
-	if !slices.ContainsFunc(reqs, isSuspect) {
-		return g.loadAll(ctx, reqs)
+	isSuspect := func(i int) bool { return g.fetch.KeyHasPlaceholder(capability.WithKey(ctx, reqs[i].Key)) }
+	suspects := 0
+	all := ctx
+	for i, req := range reqs {
+		if isSuspect(i) {
+			suspects++
+		}
+		all = capability.WithKey(all, req.Key)
 	}
+	if 0 < suspects && suspects < len(reqs) {
+		return g.loadApart(ctx, reqs, isSuspect)
+	}
+	all, wasRestricted := capability.WatchRestrictions(all)
+	out, err := g.batch.LoadAll(all, reqs)
+	if wasRestricted() && suspects == 0 && len(reqs) > 1 {
+		return g.loadApart(ctx, reqs, func(i int) bool { return i >= len(reqs)/2 })
+	}
+	for i := range out {
+		out[i].Result, out[i].Err = g.withoutSecrets(reqs[i].Key, out[i].Result, out[i].Err)
+	}
+	_, err = g.withoutSecrets("", loader.Result{}, err)
+	return out, err
+}
+
+// loadApart loads the requests in two parts, neither of which may be empty.
+func (g guardedBatch) loadApart(ctx context.Context, reqs []loader.Request, isInSecond func(i int) bool) ([]loader.Outcome, error) {
 	out := make([]loader.Outcome, len(reqs))
-	for _, suspects := range [...]bool{false, true} {
+	for _, second := range [...]bool{false, true} {
 		var places []int
 		var part []loader.Request
 		for i, req := range reqs {
-			if isSuspect(req) == suspects {
+			if isInSecond(i) == second {
 				places, part = append(places, i), append(part, req)
 			}
 		}
-		if part == nil {
-			continue
-		}
-		loaded, err := g.loadAll(ctx, part)
+		loaded, err := g.LoadAll(ctx, part)
 		for n, i := range places {
 			out[i].Err = err
 			if err == nil {
@@ -309,16 +329,4 @@ func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loa
 		}
 	}
 	return out, ctx.Err()
-}
-
-func (g guardedBatch) loadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
-	for _, req := range reqs {
-		ctx = capability.WithKey(ctx, req.Key)
-	}
-	out, err := g.batch.LoadAll(ctx, reqs)
-	for i := range out {
-		out[i].Result, out[i].Err = g.withoutSecrets(reqs[i].Key, out[i].Result, out[i].Err)
-	}
-	_, err = g.withoutSecrets("", loader.Result{}, err)
-	return out, err
 }

@@ -2,6 +2,7 @@ package loaders_test
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -170,6 +171,33 @@ export const loadAll = (keys, ctx) => Promise.all(keys.map((key) => load(key, ct
 	if err != nil || string(out[0].Result.Value) != "none" || out[1].Err == nil || string(out[2].Result.Value) != "none" {
 		t.Errorf("got %+v, %v", out, err)
 	}
+}
+
+func TestHostileResponseDoesNotFailItsBatch(t *testing.T) {
+	const source = `export const load = async (key) => {
+  await fetch("https://origin.test/" + key)
+  return (await fetch("https://origin.test/?key={{secret:api}}")).text()
+}
+export async function loadAll(keys) {
+  await Promise.all(keys.map((key) => fetch("https://origin.test/" + key)))
+  return Promise.all(keys.map(load))
+}`
+	l := (&sources{t: t}).open(loaders.Spec{Engine: loaders.JS, Name: "a.js", Source: []byte(source), Codec: "string", Isolation: "trusted"})
+	reqs := []loader.Request{{Key: "a"}, {Key: "b"}, {Key: "hostile"}, {Key: "c"}, {Key: "d"}}
+	out, err := l.(loader.BatchLoader).LoadAll(t.Context(), reqs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, req := range reqs {
+		if (out[i].Err != nil) != (req.Key == "hostile") {
+			t.Errorf("%s: got %+v", req.Key, out[i])
+		}
+	}
+}
+
+func TestSecretStaysOutOfOtherNamespacesKeys(t *testing.T) {
+	l := (&sources{t: t}).open(loaders.Spec{Engine: loaders.JS, Name: "a.js", Source: []byte(searchScript), Codec: "string", Isolation: "trusted"})
+	expectText(t, l, "get/page:"+base64.StdEncoding.EncodeToString([]byte("key="+apiKey)), "the key contains secret api")
 }
 
 func TestTokenStaysOutOfLogsAndErrors(t *testing.T) {

@@ -31,7 +31,7 @@ const (
 
 var (
 	// anyEscape matches those of URLs, JSON and HTML. A loader decodes some of them before it follows a link.
-	anyEscape = lazyRegexp(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|&#?\w+;`)
+	anyEscape = lazyRegexp(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\x[[:xdigit:]]{2}|&#?\w+;`)
 	lastWord  = lazyRegexp(`([\w.-]{1,24})[^\w.-]*$`)
 	// maskInURL matches asterisks, or a placeholder or its remains, which a URL library may have encoded.
 	maskInURL = lazyRegexp(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
@@ -119,7 +119,7 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 		if err := ctx.Err(); err != nil {
 			return fetchError(from, err)
 		}
-		if s.isHidden() && b.echoes.hideInBody(s, original, r) {
+		if b.echoes.hideInBytes(s, original, &r.Body) {
 			b.f.warnings.add(ctx, b.f.echoWarning(sent))
 		}
 	}
@@ -137,10 +137,14 @@ func (f *Fetcher) echoWarning(s secret) string {
 func (e *echoes) hideInHead(s echoSource, r *FetchResponse) {
 	r.URL = e.hideInText(s, r.URL)
 	r.StatusText = s.hide(r.StatusText)
+	isInPlaceholder := strings.Contains(placeholder.For(s.name), s.core())
 	for _, header := range [...]map[string][]string{r.Header, r.Trailer} {
 		for name, values := range header {
 			for i, v := range values {
 				values[i] = e.hideInText(s, v)
+				if text := []byte(values[i]); !isInPlaceholder && e.hideInBytes(s, text, &text) { // as in JSON
+					values[i] = string(text)
+				}
 			}
 			if s.isInName(name) {
 				delete(header, name)
@@ -181,20 +185,24 @@ func (e *echoes) hideInText(s echoSource, text string) string {
 	return masked
 }
 
-// hideInBody replaces r.Body with a copy before it changes it.
-func (e *echoes) hideInBody(s echoSource, original []byte, r *FetchResponse) (found bool) {
+// hideInBytes masks in text the echoes that original has. It replaces text with a copy before it changes original.
+func (e *echoes) hideInBytes(s echoSource, original []byte, text *[]byte) (found bool) {
+	if !s.isHidden() {
+		return false
+	}
 	count, isWord := 0, s.isWord()
 	find(original, s.forms(), func(start, end int) {
-		isMasked := len(bytes.TrimLeft(r.Body[start:end], "*")) == 0
+		isMasked := len(bytes.TrimLeft((*text)[start:end], "*")) == 0
 		if isMasked || isWord && !standsAlone(original, start, end) {
 			return
 		}
-		if &r.Body[0] == &original[0] {
-			r.Body = slices.Clone(original)
+		if &(*text)[0] == &original[0] {
+			*text = slices.Clone(original)
 		}
-		overwrite(r.Body[start:end])
+		masked := *text
+		overwrite(masked[start:end])
 		if count++; count <= maxLabeled {
-			e.remember(echoPlace{labelOf(r.Body[:start]), string(r.Body[start:end])}, s)
+			e.remember(echoPlace{labelOf(masked[:start]), string(masked[start:end])}, s)
 		}
 	})
 	return count > 0

@@ -50,6 +50,11 @@ func (b *FetchBudget) Read(ctx context.Context, r Reader, namespace, key string)
 	if r == nil {
 		return Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, ErrDenied)
 	}
+	if b.f != nil {
+		if err := b.f.checkKey(namespace, key); err != nil {
+			return Read{}, false, err
+		}
+	}
 	v, found, err = r.Read(withoutKey(ctx), namespace, key)
 	b.noteText(v.Value)
 	b.noteError(err)
@@ -124,6 +129,9 @@ func (b *FetchBudget) admit(ctx context.Context, uses []secretUse) error {
 		case slices.Contains(in.uses, use):
 		case in.HasPlaceholder() || hasUntrustedKey(ctx):
 			b.restricted.Store(true)
+			if watcher, ok := ctx.Value(restrictionWatcher{}).(*atomic.Bool); ok {
+				watcher.Store(true)
+			}
 			return use.refusal()
 		case len(in.uses) < maxEchoes:
 			in.uses = append(in.uses, use)
@@ -135,6 +143,14 @@ func (b *FetchBudget) admit(ctx context.Context, uses []secretUse) error {
 // WasRestricted reports whether a placeholder has made one of the call's requests fail.
 // With shared Inputs, another call may have received it.
 func (b *FetchBudget) WasRestricted() bool { return b.restricted.Load() }
+
+type restrictionWatcher struct{}
+
+// WatchRestrictions is FetchBudget.WasRestricted for the caller of a loader, which passes it the returned context.
+func WatchRestrictions(ctx context.Context) (_ context.Context, wasRestricted func() bool) {
+	var restricted atomic.Bool
+	return context.WithValue(ctx, restrictionWatcher{}, &restricted), restricted.Load
+}
 
 func (u secretUse) refusal() error {
 	place, setting := "header", "origins"

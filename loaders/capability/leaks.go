@@ -7,6 +7,7 @@ package capability
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -54,7 +55,7 @@ func (set *secretSet) add(s secret) {
 	var texts []string
 	for _, s := range kept {
 		if s.isHidden() {
-			texts = append(append(texts, s.value), encodedTexts(s.core())...)
+			texts = slices.Concat(texts, []string{s.value}, inHex(s.core()), placeholder.Base64Forms(s.core()))
 		}
 	}
 	set.redactor.Store(redact.New(texts...))
@@ -116,6 +117,16 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 			remedy += ", or set loader.secrets." + s.name + ".expose if readers may see it"
 		}
 		return loader.Failf("the loader's output contains secret %s, perhaps encoded; %s", s.name, remedy)
+	}
+	return nil
+}
+
+// checkKey refuses a key of another namespace that has a hidden secret, because Redis and the logs would show it.
+func (f *Fetcher) checkKey(namespace, key string) error {
+	for _, s := range f.watched.all() {
+		if !s.isWord() && s.occursIn([]byte(key)) && !f.exposes(s) {
+			return fmt.Errorf("read namespace %.64q: %w: the key contains secret %s, perhaps encoded", namespace, ErrDenied, s.name)
+		}
 	}
 	return nil
 }

@@ -57,6 +57,7 @@ type tokenSource struct {
 	template secret // without a value
 	request  func(context.Context) (*oauth2.Token, error)
 	warnings *warnings
+	client   *Fetcher        // of request
 	ctx      context.Context // ends with close
 	cancel   context.CancelFunc
 
@@ -95,6 +96,7 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 			template := f.secrets[name]
 			template.exposed = false
 			template.tokens = newTokenSource(template, s.OAuth.requester(f.tokenClient), &f.warnings)
+			template.tokens.client = f.tokenClient
 			f.secrets[name] = template
 		}
 	}
@@ -235,7 +237,7 @@ func (t *tokenSource) explain(err error) error {
 			answer += " " + refused.ErrorCode
 		}
 		if refused.ErrorDescription != "" {
-			description = fmt.Sprintf(" (%.300s)", refused.ErrorDescription)
+			description = fmt.Sprintf(" (%.300s)", t.client.RedactLine(refused.ErrorDescription))
 		}
 		err = errors.New("the token URL answered " + answer)
 	} else if failed, ok := errors.AsType[*url.Error](err); ok {

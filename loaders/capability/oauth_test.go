@@ -3,9 +3,11 @@ package capability
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -13,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cocache/cocache/tests/capture"
 )
 
 const (
@@ -196,6 +200,17 @@ func TestTokenRequestsBackOff(t *testing.T) {
 		w.change(func() { w.answer = "" })
 		time.Sleep(maxTokenBackoff)
 		w.burst("/", http.StatusOK)
+	})
+}
+
+func TestClientSecretStaysOutOfTheLog(t *testing.T) {
+	var log capture.Buffer
+	inOAuthWorld(t, func(c *FetchConfig) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }, func(w *oauthWorld) {
+		echo := base64.StdEncoding.EncodeToString([]byte("client-password"))
+		w.answer = `400 {"error": "invalid_client", "error_description": "got ` + echo + `"}`
+		if _, err := w.get("/"); err == nil || strings.Contains(log.String(), echo) || !strings.Contains(log.String(), "got (secret)") {
+			w.Errorf("got %v, and the log has %s", err, log.String())
+		}
 	})
 }
 

@@ -42,9 +42,9 @@ func WithKey(ctx context.Context, key string) context.Context {
 	return ctx
 }
 
-// withoutKey undoes WithKey for the load of another namespace, which has a key and readers of its own.
+// withoutKey undoes WithKey and WatchRestrictions for the load of another namespace, which has a key and readers of its own.
 func withoutKey(ctx context.Context) context.Context {
-	for _, mark := range [...]any{untrustedKey{}, maskedKey{}} {
+	for _, mark := range [...]any{untrustedKey{}, maskedKey{}, restrictionWatcher{}} {
 		if ctx.Value(mark) != nil {
 			ctx = context.WithValue(ctx, mark, nil)
 		}

@@ -6,18 +6,14 @@ package capability
 import (
 	"bytes"
 	"encoding/hex"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/internal/escapes"
-	"github.com/cocache/cocache/internal/placeholder"
 )
 
 // searchChunk bounds the memory that the search in a whole body takes.
 const searchChunk = 32 << 10
-
-var base64URL = strings.NewReplacer("+", "-", "/", "_")
 
 // bodyForm is a text that gives a secret away.
 type bodyForm struct {
@@ -25,18 +21,26 @@ type bodyForm struct {
 	// isLiteral makes the search look below each layer of escapes, and not only below the last.
 	// The secret's own characters may look like an escape, alone or with their neighbors.
 	isLiteral bool
-	// anchor is the longest part of text that no encoder changes.
-	anchor []byte
+	// anchors are texts that no encoder changes. Each echo has one of them.
+	anchors []string
 	// reach is how long an echo can be, in bytes.
 	reach int
 	// borders[n] is the length of the longest proper suffix of text[:n] that is also a prefix of text.
 	borders []int32
+
+	// A base64Form has these in place of text.
+	decoded  []bodyForm
+	shortest int // of their texts
 }
 
-// bodyForms returns the forms of a secret as text. A query has + for a space, and an origin may decode a secret
-// that contains escapes.
+// bodyForms returns the forms of a secret as text. A query has + for a space. An origin may decode a secret that
+// contains escapes or a +, and may read a header as Latin-1.
 func bodyForms(value string) []bodyForm {
-	texts := []string{value, strings.ReplaceAll(value, " ", "+")}
+	var latin1 strings.Builder
+	for _, b := range []byte(value) {
+		latin1.WriteRune(rune(b))
+	}
+	texts := []string{value, strings.ReplaceAll(value, " ", "+"), strings.ReplaceAll(value, "+", " "), latin1.String()}
 	for _, text := range texts {
 		decoded := strings.TrimRight(string(escapes.Remove([]byte(text))), `\`) // that would escape a closing quote
 		if len(decoded) >= minMaskLength {
@@ -53,41 +57,52 @@ func encodedForms(value string) []bodyForm {
 	case len(value) < minWordLength:
 		return nil
 	case len(value) < minMaskLength:
-		return newForms(slices.Concat(encodedTexts("="+value), encodedTexts(`"`+value+`"`)), false)
+		texts := []string{"=" + value, `"` + value + `"`}
+		return append(newForms(inHex(texts...), false), base64Form(newForms(texts, true)))
 	}
-	return newForms(encodedTexts(value), false)
+	return append(newForms(inHex(value), false), base64Form(bodyForms(value)))
 }
 
-func encodedTexts(value string) []string {
-	inQuery, inHex := url.QueryEscape(value), hex.EncodeToString([]byte(value))
-	inForm := strings.NewReplacer("~", "%7E", "%2A", "*").Replace(inQuery)
-	texts := []string{inHex, strings.ToUpper(inHex)}
-	for _, escaped := range []string{value, inQuery, inForm, strings.ReplaceAll(value, "/", `\/`)} {
-		for _, text := range placeholder.Base64Forms(escaped) {
-			texts = append(texts, text, base64URL.Replace(text))
-		}
+func inHex(texts ...string) (encoded []string) {
+	for _, text := range texts {
+		lower := hex.EncodeToString([]byte(text))
+		encoded = append(encoded, lower, strings.ToUpper(lower))
 	}
-	return texts
+	return encoded
 }
 
 func newForms(texts []string, isLiteral bool) (forms []bodyForm) {
 	for _, text := range slices.Compact(slices.Sorted(slices.Values(texts))) {
-		form := bodyForm{text: text, isLiteral: isLiteral, reach: len(text), borders: make([]int32, len(text)+1)}
+		form := bodyForm{text: text, isLiteral: isLiteral, anchors: []string{anchorOf(text)}, reach: len(text)}
+		form.borders = make([]int32, len(text)+1)
 		for n := 1; n < len(text); n++ {
 			form.borders[n+1] = form.next(form.borders[n], text[n])
 		}
-		all, run := []byte(text), 0
-		for i, c := range all {
+		for _, c := range []byte(text) {
 			if !escapes.IsNeverEscaped(c) {
 				form.reach += escapes.MaxLength
-				run = i + 1
-			} else if i+1-run > len(form.anchor) {
-				form.anchor = all[run : i+1]
 			}
 		}
 		forms = append(forms, form)
 	}
 	return forms
+}
+
+// anchorOf returns the longest part of text that no encoder changes.
+func anchorOf(text string) (anchor string) {
+	start := 0
+	for i := range len(text) {
+		if !escapes.IsNeverEscaped(text[i]) {
+			start = i + 1
+		} else if i+1-start > len(anchor) {
+			anchor = text[start : i+1]
+		}
+	}
+	return anchor
+}
+
+func (f *bodyForm) mayOccurIn(text []byte) bool {
+	return slices.ContainsFunc(f.anchors, func(anchor string) bool { return bytes.Contains(text, []byte(anchor)) })
 }
 
 // next returns how many bytes of the form match after c, if a proper prefix of it has matched before.
@@ -105,7 +120,7 @@ func (f *bodyForm) next(matched int32, c byte) int32 {
 func find(text []byte, forms []bodyForm, found func(start, end int)) {
 	var s search
 	for _, form := range forms {
-		if bytes.Contains(text, form.anchor) {
+		if form.mayOccurIn(text) {
 			s.forms = append(s.forms, form)
 		}
 	}
@@ -132,8 +147,13 @@ func (s *search) write(p []byte, isLast bool, found func(start, end int64)) {
 			p = s.layers[depth-1].Decode(p, isLast, s.reach())
 		}
 		for i := range s.forms {
-			if form := &s.forms[i]; form.isLiteral || depth == escapes.Layers {
-				s.scans[depth][i].write(form, p, func(start, end int64) { found(s.source(depth, start), s.source(depth, end)) })
+			report := func(start, end int64) { found(s.source(depth, start), s.source(depth, end)) }
+			switch form := &s.forms[i]; {
+			case !form.isLiteral && depth < escapes.Layers:
+			case form.decoded != nil:
+				s.scans[depth][i].base64.write(form, p, isLast, report)
+			default:
+				s.scans[depth][i].write(form, p, report)
 			}
 		}
 	}
@@ -159,6 +179,7 @@ func (s *search) reach() (longest int) {
 type scan struct {
 	matched        int32 // how many bytes of the form the text ends with
 	read, reported int64 // the bytes of the text so far, and up to the end of the last match
+	base64         base64Scan
 }
 
 // write reports each match, without the part that overlaps the one before.

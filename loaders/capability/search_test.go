@@ -1,10 +1,14 @@
 package capability
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"html"
+	"io"
+	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -74,6 +78,64 @@ func TestSecretIsMaskedBelowAnyTwoEncoders(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestSecretIsFoundInBase64BetweenAnyTwoEncoders(t *testing.T) {
+	for _, value := range []string{"abc8Q~Xy7.kLm-N0p", "Zk9+aB3/xQ7~mN2pL5w==", `pä ss&"w0rd"<\z`} {
+		s := newSecret(value)
+		for innerName, inner := range encoders {
+			for outerName, outer := range encoders {
+				alphabet := []*base64.Encoding{base64.StdEncoding, base64.RawURLEncoding}[len(outerName)%2]
+				before := strings.Repeat("?", 300+len(innerName))
+				body := "/cursor/" + outerName + outer(alphabet.EncodeToString([]byte(before+inner(value)+before)))
+				var results []string
+				for _, from := range []io.Reader{strings.NewReader(body), iotest.OneByteReader(strings.NewReader(body))} {
+					got, _ := io.ReadAll(&maskedBody{own: &forwardedHeaders{forms: s.encodings()}, resp: new(http.Response), from: from})
+					results = append(results, string(got))
+				}
+				masked := strings.Count(results[0], "*")
+				if !s.occursIn([]byte(body)) || results[0] != results[1] || masked < len(inner(value))*4/3 || masked > len(body)/2 {
+					t.Errorf("%s in %s: %s became %q", innerName, outerName, body, results)
+				}
+			}
+		}
+	}
+}
+
+func TestSecretIsMaskedAsOriginsMisreadIt(t *testing.T) {
+	for value, echo := range map[string]string{"Zk9+aB3/xQ7": "Zk9 aB3/xQ7", "Paßwort-2027": "PaÃ\u009fwort-2027"} {
+		if got, err := maskBody(value, strings.NewReader(echo)); err != nil || got != strings.Repeat("*", len(echo)) {
+			t.Errorf("%s became %s, %v", echo, got, err)
+		}
+	}
+}
+
+func TestSecretIsMaskedInAHeaderWithJSON(t *testing.T) {
+	s := newSecret("Zk9+aB3/xQ7")
+	load := (&Fetcher{secrets: map[string]secret{"s": s}}).Begin()
+	_ = load.echoes.note(secretMask{s})
+	resp := FetchResponse{Header: http.Header{"X-Next": {`{"key":"Zk9\u002BaB3/xQ7"}`}}}
+	if err := load.hideSecrets(t.Context(), &resp, origin{}); err != nil || resp.Header.Get("X-Next") != `{"key":"****************"}` {
+		t.Errorf("got %v, %v", resp.Header, err)
+	}
+}
+
+func FuzzBase64Search(f *testing.F) {
+	f.Add("s3/cret+x", "{", "}", "cursor-", uint8(1))
+	f.Fuzz(func(t *testing.T, value, before, after, prefix string, piece uint8) {
+		if len(value) < minMaskLength || strings.ContainsAny(prefix, `%&\`) {
+			return
+		}
+		text, found := []byte(prefix+base64.URLEncoding.EncodeToString([]byte(before+value+after))), false
+		s := search{forms: encodedForms(value)}
+		report := func(start, end int64) { found = found || end > start && end <= int64(len(text)) }
+		for part := range slices.Chunk(text, int(piece)+1) {
+			s.write(part, false, report)
+		}
+		if s.write(nil, true, report); !found {
+			t.Fatalf("%q is not found in %s", value, text)
+		}
+	})
 }
 
 func TestSecretWithAFinalBackslashIsMaskedInAnAttribute(t *testing.T) {
