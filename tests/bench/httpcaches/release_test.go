@@ -73,6 +73,13 @@ func TestRoutes(t *testing.T) {
 	} {
 		b.table.Compare(t, w.name+", relative to release 0.5.0", 0.97, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
 	}
+	recording, silent := b.start(*binary, plainRoute), b.start(buildWithout(t, recordingOfCauses...), plainRoute)
+	for _, w := range []struct{ name, path, script string }{
+		{"Hits", "/max-age=600/item", ""},
+		{"Misses", "/max-age=600/%d-", harness.DistinctKeys},
+	} {
+		b.table.Compare(t, w.name+", relative to a build that records no causes", 0.98, throughRoute(recording, w.path, w.script), throughRoute(silent, w.path, w.script))
+	}
 	b.table.Compare(t, "Passes of a marker, relative to release 0.5.0", 0.9, throughRoute(current, "/no-store/item", ""), throughRoute(old, "/no-store/item", ""))
 	handler, oldHandler := b.startHandler(*binary), b.startHandler(released.Version("0.5.0").Binary(t))
 	for _, w := range []struct{ name, path, script string }{

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,41 +20,82 @@ const (
 	connections   = 32
 )
 
-// CompareMethod describes Table.Compare, for a report.
-var CompareMethod = fmt.Sprintf("wrk loads both sides at once, over %d connections each, while the two instances take turns of %v. "+
-	"A result is the median ratio of their rates in %d rounds of %d s, with its range.", connections, timeSlice, compareRounds, roundSeconds)
+// CompareMethod describes Table.Compare and Table.CompareCPU, for a report.
+var CompareMethod = fmt.Sprintf("wrk loads both sides at once, by default over %d connections each, while the two instances take turns of %v. "+
+	"A result is the median of their ratios in %d rounds of %d s, with its range.", connections, timeSlice, compareRounds, roundSeconds)
 
 // Side is one of two workloads that are compared. Each needs its own process.
 type Side struct {
-	PID    int
-	URL    string // a %d becomes the number of the round
-	Token  string
-	Script string
+	PID         int
+	RedisPID    int    // counts for the CPU time, unless it is 0
+	URL         string // a %d becomes the number of the round
+	Token       string
+	Script      string
+	Connections int
 }
 
-func (s Side) start(t *testing.T, round int) func() WrkResult {
-	load := Wrk{Connections: connections, Seconds: roundSeconds, Token: s.Token, Script: s.Script, Timeout: 10 * time.Second}
-	return load.Start(t, strings.Replace(s.URL, "%d", strconv.Itoa(round), 1))
+// cpu includes the instance's workers.
+func (s Side) cpu() time.Duration {
+	used := (&Server{PID: s.PID}).Usage().CPU
+	if s.RedisPID != 0 {
+		used += (&Server{PID: s.RedisPID}).Usage().CPU
+	}
+	return used
+}
+
+// turn is the result of one side in one round.
+type turn struct {
+	WrkResult
+	cpu time.Duration
+}
+
+func (s Side) start(t *testing.T, round int) func() turn {
+	load := Wrk{Connections: cmp.Or(s.Connections, connections), Seconds: roundSeconds, Token: s.Token, Script: s.Script, Timeout: 10 * time.Second}
+	before := s.cpu()
+	await := load.Start(t, strings.Replace(s.URL, "%d", strconv.Itoa(round), 1))
+	return func() turn { return turn{await(), s.cpu() - before} }
 }
 
 // Compare adds a row with the rate of ours, relative to that of peer.
 func (t *Table) Compare(test *testing.T, name string, target float64, ours, peer Side) {
 	test.Helper()
-	defer takeTurns(test, ours.PID, peer.PID)()
-	ratios := make([]float64, compareRounds)
-	for round := range ratios {
-		awaitOurs := ours.start(test, round)
-		awaitPeer := peer.start(test, round)
+	ratios := compare(test, name, ours, peer, func(result turn) float64 { return result.Rate })
+	t.Target(name, Spread(ratios), fmt.Sprintf("≥ %v ×", target), Median(ratios) >= target)
+}
+
+// CompareCPU adds a row with the CPU time of a request to ours, relative to one to peer.
+func (t *Table) CompareCPU(test *testing.T, name string, target float64, ours, peer Side) {
+	test.Helper()
+	t.Cost(name, target, compare(test, name, ours, peer, func(result turn) float64 { return float64(result.cpu) / float64(result.Successes) }))
+}
+
+// Cost adds a row with ratios of which less is better. A target of 0 is none.
+func (t *Table) Cost(name string, target float64, ratios []float64) {
+	if target == 0 {
+		t.Reference(name, Spread(ratios))
+		return
+	}
+	t.Target(name, Spread(ratios), fmt.Sprintf("≤ %v ×", target), Median(ratios) <= target)
+}
+
+// Spread formats the median and the range of ratios.
+func Spread(ratios []float64) string {
+	return fmt.Sprintf("%.2f × (%.2f to %.2f)", Median(ratios), slices.Min(ratios), slices.Max(ratios))
+}
+
+func compare(t *testing.T, name string, ours, peer Side, figure func(turn) float64) (ratios []float64) {
+	t.Helper()
+	defer takeTurns(t, ours.PID, peer.PID)()
+	for round := range compareRounds {
+		awaitOurs := ours.start(t, round)
+		awaitPeer := peer.start(t, round)
 		a, b := awaitOurs(), awaitPeer()
 		if a.Errors+b.Errors > 0 {
-			test.Errorf("%s: requests failed: %+v, and %+v", name, a, b)
+			t.Errorf("%s: requests failed: %+v, and %+v", name, a, b)
 		}
-		ratios[round] = a.Rate / b.Rate
+		ratios = append(ratios, figure(a)/figure(b))
 	}
-	slices.Sort(ratios)
-	median := ratios[compareRounds/2]
-	result := fmt.Sprintf("%.2f × (%.2f to %.2f)", median, ratios[0], ratios[compareRounds-1])
-	t.Target(name, result, fmt.Sprintf("≥ %v ×", target), median >= target)
+	return ratios
 }
 
 // takeTurns lets only one of two processes run at a time, until stop is called.

@@ -16,34 +16,59 @@ import (
 type Origin struct {
 	Requests atomic.Int64
 	address  string
+	caFile   string // if it uses TLS
 }
 
 // StartOrigin serves JSON that may be cached for ten minutes, which is also cocache's default TTL.
 // It calls value with the last segment of the path, and responds after the delay.
 func StartOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
-	return startOrigin(t, func(w http.ResponseWriter, r *http.Request) {
+	return startOrigin(t, serveValues(delay, value))
+}
+
+// StartHTTPSOrigin is StartOrigin with TLS. It offers HTTP/2, as most HTTPS servers do.
+func StartHTTPSOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
+	o, s := newOrigin(t, serveValues(delay, value))
+	s.EnableHTTP2 = true
+	s.StartTLS()
+	o.caFile = NewCertificate(t).CertFile
+	return o
+}
+
+func serveValues(delay time.Duration, value func(key string) string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		body := value(path.Base(r.URL.Path))
 		time.Sleep(delay)
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 		w.Header().Set("Cache-Control", "max-age=600")
 		_, _ = io.WriteString(w, body) // clients disconnect at the end of a run
-	})
+	}
 }
 
 func startOrigin(t *testing.T, serve http.HandlerFunc) *Origin {
+	o, s := newOrigin(t, serve)
+	s.Start()
+	return o
+}
+
+func newOrigin(t *testing.T, serve http.HandlerFunc) (*Origin, *httptest.Server) {
 	o := &Origin{}
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		o.Requests.Add(1)
 		serve(w, r)
 	}))
 	t.Cleanup(s.Close)
 	o.address = s.Listener.Addr().String()
-	return o
+	return o, s
 }
 
 // URL returns the URL of the origin, without a path.
-func (o *Origin) URL() string { return "http://" + o.address }
+func (o *Origin) URL() string {
+	if o.caFile != "" {
+		return "https://" + o.address
+	}
+	return "http://" + o.address
+}
 
 // Document returns a JSON object of size bytes, with one string that starts with the prefix.
 func Document(prefix string, size int) string {
