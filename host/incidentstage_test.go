@@ -122,6 +122,15 @@ func deploying(script string) func(*stage) {
 	}
 }
 
+// fixing deploys a script half a minute into an incident.
+func fixing(script string) func(*stage) {
+	return func(s *stage) {
+		if s.sent == 4*(100+32) {
+			deploying(script)(s)
+		}
+	}
+}
+
 func rollBack(s *stage) {
 	if _, err := s.host.deployments.Rollback(s.Context(), deploy.Request{Namespace: "shop"}, new(uint64(0))); err != nil {
 		s.Fatal(err)

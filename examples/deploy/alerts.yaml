@@ -152,7 +152,11 @@ groups:
           description: They refuse more than one request for every 20 reads. Find the client, or raise rate-limit.per-second or limits.max-inflight-bytes. Each refusal names its limit.
 
       - alert: CocacheOriginRefusing
-        expr: max by (job, cocache_namespace) (cocache_origin_refusals_ratio) > 0.5
+        # A proxy with many hits sends its origin little else than what it cannot cache, such as failed sign-ins.
+        expr: |
+          max by (job, cocache_namespace) (cocache_origin_refusals_ratio) > 0.5
+            unless sum by (job, cocache_namespace) (rate(cocache_route_responses_total{class=~"2xx|3xx"}[5m]))
+              > 0.9 * sum by (job, cocache_namespace) (rate(cocache_route_responses_total[5m]))
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -45,6 +45,15 @@ func (c Comparison) plus(d Comparison) Comparison {
 	return Comparison{c.Equal + d.Equal, c.Unequal + d.Unequal}
 }
 
+// Comparisons are by the pattern of an analytics cookie.
+type Comparisons map[string]Comparison
+
+func (all Comparisons) add(other Comparisons) {
+	for pattern, c := range other {
+		all[pattern] = all[pattern].plus(c)
+	}
+}
+
 // add compares a response with the last one for a slot, unless both answer the same request.
 func (c *Comparison) add(recent *recentKeys, slot uint64, request string, digest uint64) {
 	// No key has this slot, so its times are free for the hashes.
@@ -88,10 +97,13 @@ func (d *details) passed(of *follower, p *Pass) {
 		d.cookies.add(xxhash.Sum64String(name), name, 1)
 	}
 	if p.Digest != 0 {
+		var c Comparison
+		c.add(&of.sampler.recent, of.hash("\x00cookies:"+p.Key), p.Client, p.Digest)
+		compared := Comparisons{}
 		for _, name := range p.Cookies {
-			d.compared[AnalyticsCookie(name)] = true
+			compared[AnalyticsCookie(name)] = c
 		}
-		d.analytics.add(&of.sampler.recent, of.hash("\x00cookies:"+p.Key), p.Client, p.Digest)
+		d.analytics.add(compared)
 	}
 	name, _, isDirectory := strings.Cut(strings.TrimPrefix(p.Path, "/"), "/")
 	if !isDirectory || name == "" || len(name) > maxDirectoryBytes {

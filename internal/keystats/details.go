@@ -2,7 +2,6 @@ package keystats
 
 import (
 	"maps"
-	"slices"
 	"time"
 )
 
@@ -17,13 +16,12 @@ type details struct {
 	prefixes    []prefixChange // oldest first
 	expiredTTL  time.Duration
 	query       queries
-	analytics   Comparison
-	compared    map[string]bool // the patterns of those cookies
+	analytics   Comparisons
 	directories map[string]Content
 }
 
 func newDetails(of *follower) *details {
-	return &details{query: queries{of: of}, directories: map[string]Content{}, compared: map[string]bool{}}
+	return &details{query: queries{of: of}, directories: map[string]Content{}, analytics: Comparisons{}}
 }
 
 // advance ends a period, and returns the recent rates.
@@ -42,8 +40,7 @@ func (d *details) advance(p periodEnd) *Details {
 		pair.from.decay(p.decay)
 	}
 	s.ExpiredTTL = d.expiredTTL
-	s.Analytics = d.analytics
-	s.AnalyticsCookies = slices.Sorted(maps.Keys(d.compared))
+	s.Analytics = maps.Clone(d.analytics)
 	s.Directories = maps.Clone(d.directories)
 	s.Parameters, s.WithoutParameters = d.query.advance(p, d.seconds)
 	d.seconds *= p.decay

@@ -34,9 +34,8 @@ type Details struct {
 	WithoutParameters Simulation `json:"withoutParameters,omitzero"`
 	// Cookies has the names of the cookies that caused passes. Analytics compares the responses to requests
 	// that had only well-known ones.
-	Cookies          List       `json:"cookies,omitempty"`
-	Analytics        Comparison `json:"analytics,omitzero"`
-	AnalyticsCookies []string   `json:"analyticsCookies,omitempty"` // as patterns, sorted
+	Cookies   List        `json:"cookies,omitempty"`
+	Analytics Comparisons `json:"analyticsComparisons,omitempty"`
 	// Directories has the first segments of the paths that were requested with credentials.
 	Directories map[string]Content `json:"directories,omitempty"`
 }
@@ -102,8 +101,8 @@ func (s Details) plus(t *Details) Details {
 	s.Parameters = s.Parameters.merged(t.Parameters, sum)
 	s.WithoutParameters = s.WithoutParameters.plus(t.WithoutParameters)
 	s.Cookies = s.Cookies.merged(t.Cookies, sum)
-	s.Analytics = s.Analytics.plus(t.Analytics)
-	s.AnalyticsCookies = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.AnalyticsCookies, t.AnalyticsCookies))))
+	s.Analytics = maps.Collect(maps.All(s.Analytics))
+	s.Analytics.add(t.Analytics)
 	s.Directories = maps.Collect(maps.All(s.Directories))
 	for name, content := range t.Directories {
 		s.Directories[name] = max(s.Directories[name], content)

@@ -222,7 +222,7 @@ func stageTraffic(t *testing.T, s *stage) {
 		{"shop/users", "loader-cannot-start", []string{"The loader cannot start", "the license has expired"}},
 		{"two-origins", "origin-slow", []string{"The origin " + s.slowOrigin + " is slow"}},
 		{"busted", "query-parameter", []string{`differ only in the query parameter "_t"`, "With [_t] in the route's query.ignore, the hit ratio would be about"}},
-		{"cookies", "cookies", []string{`include "_ga"`, "Add [_ga] to the route's cookies.ignore"}},
+		{"cookies", "cookies", []string{`include "_ga"`, "add [_ga] to the route's cookies.ignore"}},
 		{"tagged", "tag-invalidations", []string{`The tag "<b>catalog</b>" causes`, "It is invalidated ", "come from token importer"}},
 		{"brief", "ttl-too-short", []string{"of reads miss expired keys", "ttl = 300ms"}},
 	} {

@@ -5,6 +5,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,15 +64,10 @@ func (e *examination) blameChange(f *Finding) {
 			what, undo = e.describe(c)
 		}
 	}
-	if d := e.Deployment; d != nil && fits(ofCode, d.Time) && e.hadCodeBefore(d) {
-		blamed = d.Time
-		what = fmt.Sprint("deployment ", d.Version)
-		if d.Token != "" {
-			what += " by token " + d.Token
-		}
-		undo = fmt.Sprintf("To undo it, run with the scope deploy: cocache-run rollback %s %d", e.Name, d.Version-1)
-		if f.isCached {
-			undo += " --invalidate"
+	for _, d := range e.deployments() {
+		if fits(ofCode, d.Time) {
+			blamed = d.Time
+			what, undo = e.describeDeployment(d, f)
 		}
 	}
 	if what != "" {
@@ -92,10 +88,53 @@ func (e *examination) concernsCredentials(f *Finding) bool {
 	return e.LastError != nil && (strings.Contains(e.LastError.Message, "secret") || strings.Contains(e.LastError.Message, "tls:"))
 }
 
-// hadCodeBefore reports whether a rollback is possible, and would not bring back what was rolled back.
-func (e *examination) hadCodeBefore(d *fleet.Deployment) bool {
+// deployments returns those that a rollback could undo. An earlier one counts too, because a first fix may fail.
+func (e *examination) deployments() (all []fleet.Deployment) {
+	live := e.Deployment
+	if live == nil || live.RollbackTo != nil {
+		return nil
+	}
+	all = []fleet.Deployment{*live}
+	for version, at := range e.Deployed {
+		if version < live.Version {
+			all = append(all, fleet.Deployment{Version: version, Time: at})
+		}
+	}
 	configured := e.definition().Loader
-	return d.RollbackTo == nil && (d.Version > 1 || configured != nil && configured.Engine != "")
+	hasOwnCode := configured != nil && configured.Engine != ""
+	return slices.DeleteFunc(all, func(d fleet.Deployment) bool { return d.Version == 1 && !hasOwnCode })
+}
+
+func (e *examination) describeDeployment(d fleet.Deployment, f *Finding) (what, undo string) {
+	what = fmt.Sprint("deployment ", d.Version)
+	if d.Token != "" {
+		what += " by token " + d.Token
+	}
+	undo = fmt.Sprintf("To undo it, run with the scope deploy: cocache-run rollback %s %d", e.Name, d.Version-1)
+	if d.Version > 1 && e.failedJustBefore(d.Time, f) {
+		undo = fmt.Sprintf("Reads failed just before it too. Choose a version that worked, and run: cocache-run rollback %s VERSION", e.Name)
+	}
+	if f.isCached {
+		undo += " --invalidate"
+	}
+	return what, undo
+}
+
+// failedJustBefore reports whether errors preceded a change, apart from those of the finding.
+func (e *examination) failedJustBefore(at time.Time, f *Finding) bool {
+	if f.Severity != severityError && slices.ContainsFunc(e.Causes, func(c cause.Count) bool {
+		return is(cause.LoaderError, cause.Timeout)(c.Cause) && isNotable(c.N, e.requests) && c.First < at.Unix()
+	}) {
+		return true
+	}
+	last := at
+	if f.Severity == severityError { // they are in the minute of the change
+		last = at.Add(-time.Minute)
+	}
+	best := e.trend(errorShare).before
+	return slices.ContainsFunc(e.Past, func(p fleet.Period) bool {
+		return p.Start.After(at.Add(-2*time.Minute)) && p.Start.Before(last) && errorShare.isWorse(errorShare.of(&p), best)
+	})
 }
 
 func kindOf(c fleet.Change) suspects {
@@ -138,7 +177,6 @@ func (e *examination) setting(name string) string {
 	value := map[string]string{
 		"ttl": policy.Text(p.TTL), "absent-ttl": policy.Text(p.AbsentTTL), "max-ttl": policy.Text(p.MaxTTL),
 		"lease-ttl": policy.Text(p.LeaseTTL), "lease-wait": policy.Text(p.LeaseWait), "loads.timeout": policy.Text(p.Loads.Timeout),
-		"local.max-age":     policy.Text(p.Local.MaxAge),
 		"storage.max-bytes": units.SizeText(d.Storage.MaxBytes), "limits.max-value-bytes": units.SizeText(p.Limits.MaxValueBytes),
 		totals.NamespaceRateLimit: fmt.Sprint(d.RateLimit.PerSecond), "loads.max-concurrent": fmt.Sprint(p.Loads.MaxConcurrent),
 	}[name]

@@ -14,6 +14,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/service/fleet"
@@ -106,6 +107,7 @@ type Namespace struct {
 	// These may be empty.
 	Past          []fleet.Period
 	Changes       []fleet.Change
+	Deployed      map[uint64]time.Time // by version
 	Invalidations []tenantlog.Invalidation
 }
 

@@ -169,14 +169,57 @@ func TestSlowInputIsNamed(t *testing.T) {
 	}
 }
 
-func TestFewerReadsAreAFaultOnlyWithRefusedTokens(t *testing.T) {
-	for refused, want := range map[float64][]string{0: nil, 2000: {"tokens-refused"}} {
+func TestExpiriesAreAFaultOnlyIfThereAreMore(t *testing.T) {
+	busy := minute(3, 3000, 2700)
+	for name, c := range map[string]struct {
+		past []fleet.Period
+		want []string
+	}{
+		"fewer reads":         {past: []fleet.Period{busy}},
+		"after a busy minute": {past: []fleet.Period{busy, minute(2, 1000, 950)}, want: []string{"ttl-too-short"}},
+	} {
 		ns := cacheWith(700, cause.Missing)
-		ns.KeyStats.Misses.Expired = 1
-		ns.Past = []fleet.Period{minute(2, 3000, 2700)}
-		if got := serviceWith(fleet.View{AuthFailures: refused}).Of(ns).Findings; !slices.Equal(codesOf(got), want) {
-			t.Errorf("with %v refused requests: %+v", refused, got)
+		ns.KeyStats.Misses.Expired, ns.Past = 1, c.past
+		if got := serviceWith(fleet.View{}).Of(ns).Findings; !slices.Equal(codesOf(got), c.want) {
+			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+func TestInstanceThatIsSlowToReachRedisIsNamed(t *testing.T) {
+	for fastest, want := range map[float32]string{0.001: "The instance b is slow", 0.12: "Redis is slow"} {
+		s := serviceWith(fleet.View{RedisSeconds: 0.15, SlowestToRedis: "b", FastestRedisSeconds: fastest})
+		if f := s.Rank(nil).Findings[0]; !strings.HasPrefix(f.Summary, want) {
+			t.Errorf("%+v", f)
+		}
+	}
+}
+
+func TestRareKeysAreNotRanked(t *testing.T) {
+	ns := cacheWith(500, cause.LoaderError)
+	ns.Traffic.FailedLoads = 500
+	ns.KeyStats.Details.FailedKeys = keystats.List{{Text: "hot", PerSecond: 1}, {Text: "rare", PerSecond: 0.1}, {Text: "once", PerSecond: 0.02}}
+	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !slices.Contains(f.Evidence, `Keys that fail often include "hot".`) {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestSurgeOfReadsIsNamed(t *testing.T) {
+	for before, want := range map[float32]bool{100: true, 900: false} {
+		ns := cacheWith(0, cause.NoStore)
+		ns.Past = []fleet.Period{minute(4, 30, 29), minute(3, before, before-1), minute(2, 1000, 0)}
+		if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; strings.Contains(fmt.Sprint(f.Evidence), "risen to 1000 a minute, from at most") != want {
+			t.Errorf("after %v reads: %+v", before, f)
+		}
+	}
+}
+
+func TestFillingMemoryIsNoFault(t *testing.T) {
+	ns := cacheWith(300, cause.Missing)
+	ns.Traffic.RedisHits, ns.Present.Measures[fleet.Misses] = 700, 0
+	ns.Past = []fleet.Period{minute(2, 1000, 1000)}
+	if got := serviceWith(fleet.View{}).Of(ns).Findings; len(got) > 0 {
+		t.Errorf("%+v", got)
 	}
 }
 

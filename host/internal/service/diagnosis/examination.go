@@ -116,7 +116,6 @@ func (e *examination) find() []Finding {
 	}
 	e.findSlowOrigins()
 	e.findFailures()
-	e.findLostReaders()
 	e.findAnswers()
 	e.findSlowLoads()
 	e.findMisses()
@@ -128,7 +127,7 @@ func (e *examination) find() []Finding {
 // add completes a finding that affects a share of the requests.
 func (e *examination) add(f Finding, weight, share float64) {
 	f.weigh(weight, share)
-	f.Evidence = append(f.Evidence, e.oddInstance(weight))
+	f.Evidence = append(f.Evidence, e.oddInstance(weight), e.surge(f.onset))
 	e.blameChange(&f)
 	f.Evidence = slices.DeleteFunc(append([]string{}, f.Evidence...), func(line string) bool { return line == "" })
 	e.findings = append(e.findings, f)
@@ -147,6 +146,20 @@ func (e *examination) oddInstance(weight float64) string {
 		}
 	}
 	return ""
+}
+
+// surge returns "" unless there are far more requests than in any minute before an onset.
+func (e *examination) surge(began onset) string {
+	var before []float64
+	for _, p := range e.Past {
+		if !p.Start.After(began.after) {
+			before = append(before, float64(p.Measures[fleet.Reads]))
+		}
+	}
+	if len(before) < 2 || e.requests < 2*slices.Max(before) { // the first minute is only a part of one
+		return ""
+	}
+	return fmt.Sprintf("Reads have risen to %s a minute, from at most %s before this began.", short(e.requests), short(slices.Max(before)))
 }
 
 func (e *examination) has(codes ...string) bool {

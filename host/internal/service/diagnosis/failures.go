@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
@@ -69,7 +68,10 @@ func (e *examination) failingKeys(failed cause.Count) string {
 	case len(keys) < maxNamed: // a list has room for at least that many
 		return "The only keys that fail are " + quoted(keys) + "."
 	}
-	return "The keys that fail most often are " + quoted(keys) + "."
+	if often := e.frequent(keys, e.Traffic.FailedLoads); len(often) > 0 {
+		return "Keys that fail often include " + quoted(often) + "."
+	}
+	return "Many different keys fail, such as " + quoted(keys) + "."
 }
 
 // failedLoads takes the consequences of failing loads, and describes them. It adds the reads that fail to failed.
@@ -190,32 +192,6 @@ func (e *examination) describeSharing(f *Finding) string {
 	}
 	f.Advice = "Give " + busiest + " a rate-limit of its own to protect the others, or have the operator raise the plan's limit."
 	return fmt.Sprintf(". The tenant's namespaces share it, and %s takes %s", busiest, percent(most/all))
-}
-
-// findLostReaders explains a fall in the number of reads. Fewer reads find more keys expired, which is no fault.
-func (e *examination) findLostReaders() {
-	var busiest fleet.Measures
-	for _, p := range e.Past[max(len(e.Past)-15, 0):] {
-		if p.Measures[fleet.Reads] > busiest[fleet.Reads] {
-			busiest = p.Measures
-		}
-	}
-	before := float64(busiest[fleet.Reads])
-	lost := before - e.requests
-	if lost < max(before/3, minReads) {
-		return
-	}
-	if e.Present.Measures[fleet.Misses] < float32(missShare.factor)*busiest[fleet.Misses] {
-		e.take(is(cause.Expired))
-	}
-	if refused := e.service.AuthFailures; refused >= lost/1.5 && refused <= 1.5*lost {
-		e.add(Finding{
-			Code:     "tokens-refused",
-			Summary:  "Reads have fallen by " + percent(lost/before) + ", and the service refuses about as many requests for an invalid token.",
-			Evidence: []string{"Such a request belongs to no namespace, so those may be meant for another one."},
-			Advice:   "Check whether a client's token was revoked or has expired.",
-		}, weightOfAnswers, lost/before)
-	}
 }
 
 // mostShare is the share of reads from which something that can be normal is reported, even if it is not new.

@@ -25,6 +25,10 @@ type figure struct {
 	factor, margin float64
 }
 
+func (f figure) isWorse(value, other float64) bool {
+	return value >= other*f.factor && value >= other+f.margin
+}
+
 func mean(sum, count, minCount float32) float64 {
 	if count < minCount {
 		return math.NaN()
@@ -61,7 +65,7 @@ var (
 
 	valueSize = figure{"Mean size of a loaded value", func(p *fleet.Period) float64 {
 		return mean(p.Measures[fleet.ValueBytes], p.Measures[fleet.Values], minLoads)
-	}, func(bytes float64) string { return short(bytes/1024) + " KiB" }, 3, 1024}
+	}, valueText, 3, 1024}
 )
 
 func originTime(origin string) figure {
@@ -96,7 +100,7 @@ func (ns *Namespace) trend(f figure) trend {
 		values[i] = f.of(&past[i])
 	}
 	t.before = slices.Sorted(slices.Values(values))[len(values)/10] // a few minutes are good by chance
-	t.isWorse = t.now >= t.before*f.factor && t.now >= t.before+f.margin
+	t.isWorse = f.isWorse(t.now, t.before)
 	for i, value := range values {
 		if t.isWorse && value <= t.before+(t.now-t.before)/5 {
 			t.onset = onset{past[i].Start, time.Now()}

@@ -125,8 +125,7 @@ func (e *examination) findMemoryMisses() {
 	t := e.trend(redisShare)
 	evicts := e.Traffic.Evictions > e.Traffic.RedisHits/2
 	isMost := t.now >= mostShare && evicts
-	isRewritten := !evicts && e.Traffic.Writes > e.Traffic.RedisHits/2 // a write removes the copies in memory
-	if len(e.findings) > 0 || isRewritten || !isMost && (!t.isWorse || e.misses.isWorse) {
+	if len(e.findings) > 0 || !isMost && (!t.isWorse || e.misses.isWorse) {
 		return
 	}
 	f := Finding{Code: "memory-misses", Evidence: []string{t.evidence(), e.growth()}, suspects: ofSettings, onset: t.onset}
@@ -134,8 +133,8 @@ func (e *examination) findMemoryMisses() {
 	switch local := e.service.Definition(e.Storage).Policy.Local; { // without the defaults of the library
 	case local.Disabled:
 		f.Evidence = append(f.Evidence, "The namespace's local tier is off.")
-	case !evicts:
-		f.Evidence = append(f.Evidence, "Memory has room, and keeps an unused value for "+e.setting("local.max-age")+".")
+	case !evicts: // memory is filling after a start, or writes remove its copies
+		return
 	case local.MaxBytes > 0 || local.MaxEntries > 0:
 		f.Advice = "Raise or remove the namespace's local.max-bytes and local.max-entries."
 	default:

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
@@ -20,7 +21,7 @@ const (
 	// and one that never is needs minFaultCost. The main cause of a fall in the hit ratio needs only that too.
 	minCost      = 0.2
 	minFaultCost = 0.05
-	// minRepeats is the count from which an entry of the log of invalidations is named.
+	// minRepeats is the count from which a key, or an entry of the log of invalidations, is named.
 	minRepeats = 3
 )
 
@@ -36,6 +37,9 @@ func (e *examination) findMisses() {
 		}
 		what, minShare := e.describeMisses(&f, c)
 		explainsFall := i == 0 && len(e.findings) == 0 && e.misses.isWorse && share >= (e.misses.now-e.misses.before)/3
+		if c.Cause.Code() == cause.Expired && !e.missesMore() { // fewer reads find more keys expired, which is no fault
+			explainsFall = false
+		}
 		if what == "" || share < minShare && !explainsFall {
 			continue
 		}
@@ -46,6 +50,13 @@ func (e *examination) findMisses() {
 			e.add(f, weightOfMisses, share)
 		}
 	}
+}
+
+// missesMore reports whether there are more misses than in the last minute with a good hit ratio.
+func (e *examination) missesMore() bool {
+	return slices.ContainsFunc(e.Past, func(p fleet.Period) bool {
+		return p.Start.Equal(e.misses.onset.after) && e.Present.Measures[fleet.Misses] >= float32(missShare.factor)*p.Measures[fleet.Misses]
+	})
 }
 
 // describeMisses fills in f. what completes "N% of reads", and is empty for a cause that is no trouble.
@@ -128,13 +139,22 @@ var bypassReasons = map[string]string{
 // growth returns "" unless values have become larger.
 func (e *examination) growth() string { return new(e.trend(valueSize)).evidence() }
 
-// mostMissed returns "" if the keys are hidden or unknown.
+// frequent returns the keys that have a notable share of some events in the last minute, unless keys are hidden.
+// A list's counts are lower bounds, so the order of its other keys is mostly chance.
+func (e *examination) frequent(keys keystats.List, events uint64) keystats.List {
+	return slices.DeleteFunc(slices.Clone(keys), func(key keystats.Item) bool {
+		count := key.PerSecond * time.Minute.Seconds()
+		return !e.ShowKeys || count < max(minRepeats, minFaultCost*float64(events))
+	})
+}
+
+// mostMissed returns "" unless a key stands out.
 func (e *examination) mostMissed() string {
-	missed := e.details.Keys.Missed
-	if !e.ShowKeys || len(missed) == 0 {
+	missed := e.frequent(e.details.Keys.Missed, max(e.Traffic.Loads, e.Traffic.Passes))
+	if len(missed) == 0 {
 		return ""
 	}
-	return "The key that is loaded most often is " + quoted(missed[:1]) + "."
+	return "Keys that are loaded often include " + quoted(missed) + "."
 }
 
 // newKeys is like mostMissed.

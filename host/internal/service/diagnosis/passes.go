@@ -55,11 +55,12 @@ func (e *examination) describeCredentials(f *Finding) {
 			paths = append(paths, "/"+keytext.Display(name)+"/")
 		}
 	}
-	switch compared := e.details.Analytics; {
+	harmless := slices.DeleteFunc(slices.Sorted(maps.Keys(e.details.Analytics)), func(name string) bool { return !e.details.Analytics[name].AllEqual() })
+	switch {
 	case !e.ShowKeys:
-	case compared.AllEqual():
-		f.Evidence = append(f.Evidence, "Clients with only analytics cookies got equal cacheable responses in all of "+plural(compared.Equal, "comparison")+".")
-		f.Advice = "Add " + yamlList(e.details.AnalyticsCookies) + " to the route's cookies.ignore (--ignore-cookie)."
+	case len(harmless) > 0:
+		f.Evidence = append(f.Evidence, "Clients with different values of "+enumerate(harmless)+" got equal cacheable responses in every comparison.")
+		f.Advice = "If the origin sends the same without those cookies, add " + yamlList(harmless) + " to the route's cookies.ignore (--ignore-cookie)."
 	case paths != nil:
 		f.Evidence = append(f.Evidence, "All responses below "+enumerate(paths)+" were scripts, styles, fonts or images with a lifetime.")
 		f.Advice = "If the origin serves them without a sign-in, add a route with credentials: strip for " + enumerate(paths) +

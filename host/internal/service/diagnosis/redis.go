@@ -162,6 +162,11 @@ func (s *Service) slowness(namespaces ...*Namespace) *Finding {
 		Advice:   "The operator can check the network to Redis, its load and its SLOWLOG.",
 		Severity: severityWarning,
 	}
+	if fastest := float64(s.FastestRedisSeconds); fastest*redisTime.factor < float64(s.RedisSeconds) && fastest < redisTime.margin {
+		f.Summary = fmt.Sprintf("The instance %s is slow to reach Redis: a round trip takes %s, but %s for another instance.",
+			s.SlowestToRedis, duration(float64(s.RedisSeconds)), duration(fastest))
+		f.Advice = "The operator can check that instance's CPU, and its network to Redis."
+	}
 	for _, ns := range namespaces {
 		if t := ns.trend(redisTime); t.isWorse {
 			f.Evidence = append(f.Evidence, t.evidence())

@@ -51,6 +51,13 @@ func frequency(perSecond float64) string {
 	return "about every " + duration(math.Round(1/max(perSecond, 0.001)))
 }
 
+func valueText(bytes float64) string {
+	if bytes < 1024 {
+		return short(bytes) + " B"
+	}
+	return short(bytes/1024) + " KiB"
+}
+
 func size(bytes int64) string {
 	if bytes >= 1<<30 {
 		return fmt.Sprintf("%.3g GiB", float64(bytes)/(1<<30))

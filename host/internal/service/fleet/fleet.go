@@ -137,7 +137,6 @@ type report struct {
 	Omitted    int               `json:"omitted,omitempty"` // active namespaces beyond maxReported
 
 	RedisSeconds float32 `json:"redisSeconds,omitempty"` // of a round trip
-	AuthFailures float64 `json:"authFailures,omitempty"`
 }
 
 type usage struct {
@@ -192,12 +191,8 @@ type Monitor struct {
 	latest  atomic.Pointer[Snapshot]
 	refused atomic.Bool // Redis did not store the latest report
 
-	history      history
-	authFailures cause.Counter
+	history history
 }
-
-// AuthFailed counts a client's request without a valid token, which belongs to no namespace.
-func (m *Monitor) AuthFailed() { m.authFailures.Add(cause.Refused) }
 
 // New returns the monitor of the instance with the given ID. Without redis, it publishes nothing.
 func New(redis records.Redis, id string, source Source) *Monitor {
@@ -248,9 +243,6 @@ func (m *Monitor) publish(ctx context.Context) {
 // and the history.
 func (m *Monitor) measure(endPeriod bool) *report {
 	r, now := new(report), time.Now()
-	for _, c := range m.authFailures.Recent() {
-		r.AuthFailures += c.N
-	}
 	var ids []uint64
 	m.mu.Lock()
 	earlier := m.readings

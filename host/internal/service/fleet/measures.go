@@ -125,6 +125,15 @@ func (h *Hour) Past(storage string) (minutes []Period, changes []Change) {
 	return minutes, changes
 }
 
+// Deployed returns when the versions of a namespace's code became live.
+func (h *Hour) Deployed(storage string) map[uint64]time.Time {
+	deployed := map[uint64]time.Time{}
+	for _, m := range h.minutes {
+		maps.Copy(deployed, m.Namespaces[storage].Deployed)
+	}
+	return deployed
+}
+
 // trimMeasures keeps those of the busiest namespaces.
 func (m *minute) trimMeasures() {
 	names := slices.SortedFunc(maps.Keys(m.Namespaces), func(a, b string) int { return cmp.Compare(m.Namespaces[b].Reads, m.Namespaces[a].Reads) })

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -59,10 +60,10 @@ type View struct {
 	Instances  []Instance  `json:"instances,omitempty"`
 	Total      Traffic     `json:"total"`
 	Namespaces []Namespace `json:"namespaces"` // sorted by name
-	// RedisSeconds is the median round trip to Redis of the instance for which that is longest.
-	RedisSeconds float32 `json:"-"`
-	// AuthFailures counts the requests without a valid token, whomever they were for.
-	AuthFailures float64 `json:"-"`
+	// RedisSeconds is the median round trip to Redis of the instance SlowestToRedis.
+	RedisSeconds        float32 `json:"-"`
+	SlowestToRedis      string  `json:"-"`
+	FastestRedisSeconds float32 `json:"-"`
 }
 
 // Instance is one instance in a View.
@@ -123,10 +124,12 @@ func (s *Snapshot) View(viewer Viewer) View {
 			v.Unreported++
 			continue
 		}
-		if !s.localOnly {
-			v.RedisSeconds = max(v.RedisSeconds, r.RedisSeconds)
+		if !s.localOnly && r.RedisSeconds > 0 {
+			v.FastestRedisSeconds = min(cmp.Or(v.FastestRedisSeconds, r.RedisSeconds), r.RedisSeconds)
+			if r.RedisSeconds > v.RedisSeconds {
+				v.RedisSeconds, v.SlowestToRedis = r.RedisSeconds, instance
+			}
 		}
-		v.AuthFailures += r.AuthFailures
 		v.Truncated = v.Truncated || r.Omitted > 0
 		if viewer.SeesAll {
 			v.Total.add(r.Total, r.Seconds)

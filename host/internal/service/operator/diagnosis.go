@@ -47,6 +47,7 @@ func (o *Operator) gather(ctx context.Context, viewer fleet.Viewer) (*diagnosis.
 			known := &diagnosis.Namespace{Namespace: ns, KeyStats: keyStats[ns.Name], ShowKeys: viewer.SeesKeys(ns.Name)}
 			known.Present = service.Present(&ns)
 			known.Past, known.Changes = hour.Past(ns.Storage)
+			known.Deployed = hour.Deployed(ns.Storage)
 			namespaces = append(namespaces, known)
 		}
 	}

@@ -119,6 +119,3 @@ func (s service) InvalidateKey(ctx context.Context, storageName, key string) (ca
 	}
 	return namespace.Invalidator.InvalidateAll(context.WithoutCancel(ctx), []string{key})[0], nil
 }
-
-// AuthFailed counts a request without a valid token.
-func (o *Operator) AuthFailed() { o.Fleet.AuthFailed() }

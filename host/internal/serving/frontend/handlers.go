@@ -33,7 +33,6 @@ import (
 
 // Operator provides what the admin API and the probes report on.
 type Operator interface {
-	AuthFailed()
 	Service(view *registry.View) admin.Service
 }
 
@@ -97,13 +96,8 @@ func (h *Handlers) newRESPServer() *respapi.Server {
 			return &h.active().resp, func() {} // commands release their namespaces themselves
 		},
 		Version: h.Version, Logger: h.Log, Observe: h.Metrics.Command, Trace: h.Tracer.Command,
-		AuthFailed: func() { h.authFailed("resp") },
+		AuthFailed: func() { h.Metrics.AuthFailed("resp") },
 	})
-}
-
-func (h *Handlers) authFailed(listener string) {
-	h.Metrics.AuthFailed(listener)
-	h.Operator.AuthFailed()
 }
 
 // active returns the handlers for the registry's view. The first request after a reload builds them.
@@ -155,7 +149,7 @@ func (h *Handlers) build(view *registry.View) *protocols {
 			return h.Mirror.DeploymentRollout(ctx, namespace, operator)
 		},
 		Latest:   func() *tenant.Access { return h.active().tokens },
-		Failed:   func() { h.authFailed("http") },
+		Failed:   func() { h.Metrics.AuthFailed("http") },
 		Draining: func() bool { return h.Lifecycle.Stage() == lifecycle.Draining },
 	})
 	return p

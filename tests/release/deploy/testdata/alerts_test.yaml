@@ -191,6 +191,9 @@ tests:
       - { series: 'up{job="cocache"}', values: 1x30 }
       - { series: 'cocache_origin_refusals_ratio{cocache_namespace="expired"}', values: 1x20 }
       - { series: 'cocache_origin_refusals_ratio{cocache_namespace="visitors"}', values: 0.1x20 }
+      - { series: 'cocache_origin_refusals_ratio{cocache_namespace="sign-ins"}', values: 1x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="sign-ins",class="2xx"}', values: 0+960x20 }
+      - { series: 'cocache_route_responses_total{cocache_namespace="sign-ins",class="4xx"}', values: 0+40x20 }
       - { series: 'cocache_redis_script_duration_seconds_bucket{instance="far",le="0.1"}', values: 0x20 }
       - { series: 'cocache_redis_script_duration_seconds_bucket{instance="far",le="+Inf"}', values: 0+60x20 }
       - { series: 'cocache_redis_script_duration_seconds_bucket{instance="near",le="0.001"}', values: 0+59x20 }
