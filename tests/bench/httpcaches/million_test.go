@@ -6,6 +6,9 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,8 +31,10 @@ const (
 // steadyResult is what a cache needs for a fixed rate of requests.
 type steadyResult struct {
 	latencies harness.Latencies
-	mebibytes float64 // at most
-	cpu       time.Duration
+	// hits and misses divide them into those of cached and of new URLs.
+	hits, misses harness.Latencies
+	mebibytes    float64 // at most
+	cpu          time.Duration
 }
 
 func (r steadyResult) ms(share float64) float64 { return 1000 * r.latencies.Quantile(share).Seconds() }
@@ -39,8 +44,14 @@ func (r steadyResult) perRequest(cpu time.Duration) float64 {
 }
 
 func (r steadyResult) String() string {
-	return fmt.Sprintf("median %.2f ms, p99 %.2f ms, p99.9 %.1f ms, %.0f µs of CPU time per request, %.0f MiB",
+	text := fmt.Sprintf("median %.2f ms, p99 %.2f ms, p99.9 %.1f ms, %.0f µs of CPU time per request, %.0f MiB",
 		r.ms(0.5), r.ms(0.99), r.ms(0.999), r.perRequest(r.cpu), r.mebibytes)
+	if len(r.misses) == 0 {
+		return text
+	}
+	hits, misses := steadyResult{latencies: r.hits}, steadyResult{latencies: r.misses}
+	return text + fmt.Sprintf("; hits: median %.2f ms, p99 %.2f ms; misses: median %.2f ms, p99 %.2f ms",
+		hits.ms(0.5), hits.ms(0.99), misses.ms(0.5), misses.ms(0.99))
 }
 
 // cocacheResult adds what explains the latency, and Redis's part.
@@ -110,8 +121,19 @@ func (s *suite) compareLatency(name string, own cocacheResult, peer steadyResult
 func runSteadily(t *testing.T, load harness.Paced, server *harness.Server) steadyResult {
 	server.ResetPeakMemory(t)
 	before := server.Usage().CPU
-	latencies := load.Run(t, server)
-	return steadyResult{latencies: latencies, mebibytes: server.PeakMebibytes(t), cpu: server.Usage().CPU - before}
+	var r steadyResult
+	load.Observe = func(path string, latency time.Duration) {
+		if page, _ := strconv.Atoi(strings.TrimPrefix(path, harness.SitePath)); page < *manyPages {
+			r.hits = append(r.hits, latency)
+		} else {
+			r.misses = append(r.misses, latency)
+		}
+	}
+	r.latencies = load.Run(t, server)
+	r.mebibytes, r.cpu = server.PeakMebibytes(t), server.Usage().CPU-before
+	slices.Sort(r.hits)
+	slices.Sort(r.misses)
+	return r
 }
 
 func runCocacheSteadily(t *testing.T, load harness.Paced, server, redis *harness.Server) cocacheResult {

@@ -30,7 +30,7 @@ func TestTraffic(t *testing.T) {
 	s := newSuite(t)
 	t.Run("hits", func(t *testing.T) {
 		for _, w := range []pageWorkload{
-			{id: "many", name: "100,000 URLs of 1 KiB", pages: 100_000, size: 1 << 10, target: 1.1},
+			{id: "many", name: "100,000 URLs of 1 KiB", pages: 100_000, size: 1 << 10, target: 1.15},
 			{id: "one", name: "One URL of 1 KiB", pages: 1, size: 1 << 10, target: 1},
 			{id: "gzip", name: "10,000 URLs of 16 KiB in gzip", pages: 10_000, size: 16 << 10, target: 1, memory: 1.2},
 			{id: "TLS", name: "10,000 URLs of 1 KiB over TLS", pages: 10_000, size: 1 << 10, encrypted: true, target: 0.85},

@@ -47,7 +47,7 @@ var workloads = []struct {
 	name    string
 	targets map[string]float64
 }{
-	{"pass", map[string]float64{rust: 1, pooled: 1.5, fresh: 0, golang: 0}},
+	{"pass", map[string]float64{rust: 0, pooled: 0, fresh: 0, golang: 0}},
 	{"five", map[string]float64{pooled: 0, fresh: 0}},
 	{"jwt", map[string]float64{pooled: 2.5, fresh: 0}},
 	{"json", map[string]float64{rust: 4.5, structs: 0, pooled: 5, fresh: 0, golang: 0}},

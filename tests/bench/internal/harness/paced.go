@@ -26,6 +26,8 @@ type Paced struct {
 	Header      http.Header
 	// Next returns the path of a request, and the body that it must get.
 	Next func() (path, body string)
+	// Observe is told the latency of each request. It may be nil.
+	Observe func(path string, latency time.Duration)
 }
 
 // Latencies are sorted.
@@ -37,6 +39,7 @@ func (l Latencies) Quantile(share float64) time.Duration { return l[int(share*fl
 // pacedConn has at most one request in progress.
 type pacedConn struct {
 	due      time.Time
+	path     string
 	body     string
 	received []byte
 }
@@ -65,7 +68,7 @@ func (p Paced) Run(t *testing.T, s *Server) Latencies {
 	for sent := 0; len(latencies) < total; {
 		for ; sent < total && len(idle) > 0 && time.Until(due(sent)) <= 0; sent, idle = sent+1, idle[1:] {
 			path, body := p.Next()
-			conns[idle[0]].due, conns[idle[0]].body = due(sent), body
+			conns[idle[0]] = pacedConn{due(sent), path, body, conns[idle[0]].received}
 			request = fmt.Appendf(request[:0], "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", path, s.Address, header.Bytes())
 			_, err := unix.Write(int(fds[idle[0]].Fd), request)
 			Check(t, err)
@@ -97,6 +100,9 @@ func (p Paced) Run(t *testing.T, s *Server) Latencies {
 				t.Fatalf("unexpected response:\n%s", c.received)
 			}
 			latencies, idle, c.received = append(latencies, time.Since(c.due)), append(idle, i), c.received[:0]
+			if p.Observe != nil {
+				p.Observe(c.path, latencies[len(latencies)-1])
+			}
 		}
 	}
 	slices.Sort(latencies)
