@@ -148,10 +148,15 @@ func TestSharedLimitNamesItsBusiestNamespace(t *testing.T) {
 func TestInstanceWithAllErrorsIsNamed(t *testing.T) {
 	ns := cacheWith(500, cause.LoaderError)
 	ns.Traffic.FailedReads = 500
-	ns.Instances = []fleet.Share{{Instance: "good"}, {Instance: "bad"}}
+	ns.Instances = []fleet.Share{{Instance: "good"}, {Instance: "/bad"}}
 	ns.Instances[1].Traffic.Reads, ns.Instances[1].Traffic.FailedReads = 500, 500
-	if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; !strings.Contains(fmt.Sprint(f.Evidence), "instance bad has 100% of the errors") {
-		t.Errorf("%+v", f)
+	for digest, differs := range map[string]bool{"": false, "other": true} {
+		instances := make([]fleet.Instance, 2)
+		instances[1].ID, instances[1].ConfigDigest = "bad", digest
+		evidence := fmt.Sprint(serviceWith(fleet.View{Instances: instances}).Of(ns).Findings[0].Evidence)
+		if !strings.Contains(evidence, "instance /bad has 100% of the errors") || strings.Contains(evidence, "configuration differs") != differs {
+			t.Error(evidence)
+		}
 	}
 }
 
@@ -191,6 +196,18 @@ func TestInstanceThatIsSlowToReachRedisIsNamed(t *testing.T) {
 		s := serviceWith(fleet.View{RedisSeconds: 0.15, SlowestToRedis: "b", FastestRedisSeconds: fastest})
 		if f := s.Rank(nil).Findings[0]; !strings.HasPrefix(f.Summary, want) {
 			t.Errorf("%+v", f)
+		}
+	}
+}
+
+func TestStallsOfRedisDifferFromWaitsForLeases(t *testing.T) {
+	for waited, want := range map[float32]bool{0: true, 140: false} {
+		ns := cacheWith(100, cause.Missing)
+		ns.Traffic.RedisHits, ns.Traffic.RedisLatency = 900, &fleet.Percentiles{P90: 0.5}
+		ns.Past = []fleet.Period{minute(2, 1000, 100)}
+		ns.Present.Measures[fleet.ReadSeconds], ns.Present.Measures[fleet.WaitSeconds] = 150, waited
+		if got := serviceWith(fleet.View{}).Of(ns).Findings; slices.Contains(codesOf(got), "redis-slow") != want {
+			t.Errorf("after waits of %v s: %+v", waited, got)
 		}
 	}
 }

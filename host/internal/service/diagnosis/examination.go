@@ -142,10 +142,22 @@ func (e *examination) oddInstance(weight float64) string {
 	for _, in := range e.Instances {
 		share, reads := ratio(count(&in.Traffic), count(&e.Traffic)), ratio(in.Traffic.Reads, e.Traffic.Reads)
 		if count(&in.Traffic) >= minReads/2 && share >= 0.95 && reads <= 0.7 {
-			return fmt.Sprintf("The instance %s has %s of the %s, but %s of the reads.", in.Instance, percent(share), what, percent(reads))
+			line := fmt.Sprintf("The instance %s has %s of the %s, but %s of the reads.", in.Instance, percent(share), what, percent(reads))
+			if e.service.hasOwnConfiguration(in.Instance) {
+				line += " Its configuration differs from that of every other instance."
+			}
+			return line
 		}
 	}
 	return ""
+}
+
+// hasOwnConfiguration is false if the client does not see instances.
+func (s *Service) hasOwnConfiguration(instance string) bool {
+	i := slices.IndexFunc(s.Instances, func(in fleet.Instance) bool { return in.Name() == instance })
+	return i >= 0 && !slices.ContainsFunc(s.Instances, func(other fleet.Instance) bool {
+		return other.Name() != instance && other.ConfigDigest == s.Instances[i].ConfigDigest
+	})
 }
 
 // surge returns "" unless there are far more requests than in any minute before an onset.

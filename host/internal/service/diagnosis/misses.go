@@ -311,5 +311,7 @@ func (e *examination) describeEvictions(f *Finding) {
 	if e.service.Redis.IsFull() {
 		f.Advice = "Raise Redis's maxmemory, or store less."
 		e.service.Redis.describeOtherData(f)
+	} else if e.service.Redis != nil {
+		f.Evidence[0] = "Redis is neither full nor evicting keys now. It also loses them in a restart or a flush, and when a client deletes them."
 	}
 }

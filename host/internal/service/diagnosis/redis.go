@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/internal/cause"
 )
 
@@ -173,10 +174,28 @@ func (s *Service) slowness(namespaces ...*Namespace) *Finding {
 			return f
 		}
 	}
-	if s.RedisSeconds < slowRedisSeconds {
-		return nil
+	if s.RedisSeconds >= slowRedisSeconds {
+		return f
 	}
-	return f
+	if i := slices.IndexFunc(namespaces, (*Namespace).meetsStalls); i >= 0 {
+		ns := namespaces[i]
+		f.Summary = fmt.Sprintf("Redis is slow at times: a tenth of the reads of %s that it answers take about %s or more.",
+			ns.Name, duration(ns.Traffic.RedisLatency.P90))
+		f.Advice = "The operator can check its SLOWLOG, its other clients and the network to it."
+		return f
+	}
+	return nil
+}
+
+// meetsStalls finds the delays that the few round trips of the instances' reports can miss. A hit in Redis
+// is also slow if it has waited for another instance's load.
+func (ns *Namespace) meetsStalls() bool {
+	hits := ns.Traffic.RedisLatency
+	if hits == nil || hits.P90 < slowRedisSeconds || ns.Traffic.RedisHits < minReads || !ns.trend(readTime).isWorse {
+		return false
+	}
+	slowestTenth := hits.P90 * float64(ns.Traffic.RedisHits) / 10
+	return float64(ns.Present.Measures[fleet.WaitSeconds]) < slowestTenth/2
 }
 
 // findRedisTrouble reports what the namespace suffers from Redis, under the finding of the service if there is one.
