@@ -43,6 +43,7 @@ func TestRelease(t *testing.T) {
 		{name: "A JavaScript miss", namespace: script, target: 0.85},
 		{name: "A JavaScript miss, with 4 connections", namespace: script, target: 0.85, connections: 4},
 		{name: "A Wasm miss on the embedded store", namespace: module, target: 0.45, isEmbedded: true},
+		{name: "A Wasm miss on the embedded store, with 4 connections", namespace: module, target: 0.45, isEmbedded: true, connections: 4},
 		{name: "A Wasm miss with an HTTPS origin", namespace: harness.Namespace("bench", harness.CLoader(t, secure), secure)},
 		{name: "A miss of a plain script", namespace: "  bench: { loader: { js: { inline: 'export const load = (key) => ({ key })' } } }\n", target: 1.03},
 	} {
