@@ -179,7 +179,7 @@ func (s *Service) slowness(namespaces ...*Namespace) *Finding {
 	}
 	if i := slices.IndexFunc(namespaces, (*Namespace).meetsStalls); i >= 0 {
 		ns := namespaces[i]
-		f.Summary = fmt.Sprintf("Redis is slow at times: a tenth of the reads of %s that it answers take about %s or more.",
+		f.Summary = fmt.Sprintf("Redis is slow at times: the slowest tenth of the reads of %s that it answers take roughly %s.",
 			ns.Name, duration(ns.Traffic.RedisLatency.P90))
 		f.Advice = "The operator can check its SLOWLOG, its other clients and the network to it."
 		return f
