@@ -88,15 +88,17 @@ func (e *examination) concernsCredentials(f *Finding) bool {
 	return e.LastError != nil && (strings.Contains(e.LastError.Message, "secret") || strings.Contains(e.LastError.Message, "tls:"))
 }
 
-// deployments returns those that a rollback could undo. An earlier one counts too, because a first fix may fail.
+// deployments returns those that a rollback could undo. An earlier one counts too, if the live one has not helped.
 func (e *examination) deployments() (all []fleet.Deployment) {
 	live := e.Deployment
 	if live == nil || live.RollbackTo != nil {
 		return nil
 	}
 	all = []fleet.Deployment{*live}
+	rolledOut := live.Time.Add(rolloutTime)
+	hasNotHelped := time.Since(rolledOut) > time.Minute || e.LastError != nil && e.LastError.At.After(rolledOut)
 	for version, at := range e.Deployed {
-		if version < live.Version {
+		if version < live.Version && hasNotHelped {
 			all = append(all, fleet.Deployment{Version: version, Time: at})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/service/fleet"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/keystats"
@@ -107,6 +108,19 @@ func TestOnlyAChangeAtTheOnsetIsBlamed(t *testing.T) {
 		ns.Deployment = &fleet.Deployment{Version: 2, Time: onset.Add(-before)}
 		if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; strings.Contains(f.Advice, "rollback users 1") != want {
 			t.Errorf("deployed %v before the first error: %+v", before, f)
+		}
+	}
+}
+
+func TestFixThatWorksIsNotRolledBack(t *testing.T) {
+	onset, fixed := time.Now().Add(-2*time.Minute), time.Now().Add(-30*time.Second)
+	for lastError, want := range map[time.Time]bool{fixed: false, time.Now(): true} {
+		ns := cacheWith(500, cause.LoaderError)
+		ns.Causes[0].Healthy, ns.Causes[0].First = onset.Unix()-1, onset.Unix()
+		ns.Deployment, ns.Deployed = &fleet.Deployment{Version: 3, Time: fixed}, map[uint64]time.Time{2: onset}
+		ns.LastError = &figures.Failure{At: lastError}
+		if f := serviceWith(fleet.View{}).Of(ns).Findings[0]; strings.Contains(f.Advice, "rollback users 1") != want {
+			t.Errorf("with an error %v after the fix: %+v", lastError.Sub(fixed), f)
 		}
 	}
 }
