@@ -87,7 +87,8 @@ type call struct {
 func (c *call) run(poll func(func(uintptr) bool) error, b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.buffer, c.n, c.errno = b, 0, 0
+	c.buffer = b
+	c.n, c.errno = 0, 0
 	err := poll(c.try)
 	c.buffer = nil
 	if err == nil && c.errno != 0 {

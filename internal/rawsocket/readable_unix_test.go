@@ -2,23 +2,10 @@
 
 package rawsocket
 
-import (
-	"net"
-	"testing"
-)
+import "testing"
 
 func TestIdleCheckDoesNotAllocate(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = listener.Close() }()
-	socket, err := net.Dial("tcp", listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = socket.Close() }()
-
+	socket, _ := pair(t)
 	readable := ReadableFunc(socket)
 	allocations := testing.AllocsPerRun(100, func() {
 		if readable() {
