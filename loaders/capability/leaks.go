@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -29,9 +30,12 @@ const (
 	minWordLength = 4
 	// sniffLength is how many bytes at its start show whether data is binary.
 	sniffLength = 64
+	// maxWatchedTokens bounds the unexpired tokens of one secret. After 401s, that many renewals take ten minutes.
+	maxWatchedTokens = 64
 )
 
-// secretSet has the hidden secrets that were added. Of an OAuth secret, it keeps a token and its predecessor.
+// secretSet has the hidden secrets that were added. Of an OAuth secret, it keeps a token, its predecessor, and
+// the earlier ones that have not expired, because a call may still have a response with one of them.
 type secretSet struct {
 	mu      sync.Mutex
 	secrets []secret // guarded by mu; replaced on a change
@@ -45,10 +49,15 @@ func (set *secretSet) add(s secret) {
 	if s.exposed || s.core() == "" || slices.ContainsFunc(set.secrets, s.equals) {
 		return
 	}
-	hasName := func(other secret) bool { return other.name == s.name }
 	kept := slices.Clone(set.secrets)
-	if oldest := slices.IndexFunc(kept, hasName); oldest >= 0 && slices.ContainsFunc(kept[oldest+1:], hasName) {
-		kept = slices.Delete(kept, oldest, oldest+1)
+	successors := 0
+	for i, old := range slices.Backward(set.secrets) {
+		if old.name != s.name {
+			continue
+		}
+		if successors++; successors >= maxWatchedTokens || successors > 1 && time.Now().After(old.expires) {
+			kept = slices.Delete(kept, i, i+1)
+		}
 	}
 	kept = append(kept, s)
 	set.secrets = kept

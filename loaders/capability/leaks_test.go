@@ -9,8 +9,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/loader"
@@ -159,12 +161,24 @@ func TestForwardMasksEncodedEchoes(t *testing.T) {
 	}
 }
 
-func TestSecretSetKeepsTwoTokens(t *testing.T) {
+func TestSecretSetKeepsUnexpiredTokens(t *testing.T) {
 	var set secretSet
-	for _, value := range []string{"first", "second", "second", "third"} {
-		set.add(newSecret(value))
+	add := func(value string, lifetime time.Duration) {
+		token := newSecret(value)
+		token.expires = time.Now().Add(lifetime)
+		set.add(token)
 	}
-	if all := set.all(); len(all) != 2 || all[0].value != "second" || all[1].value != "third" {
+	add("valid", time.Hour)
+	for _, value := range []string{"first", "second", "second", "third"} {
+		add(value, -time.Second)
+	}
+	if all := set.all(); len(all) != 3 || all[0].value != "valid" || all[1].value != "second" || all[2].value != "third" {
 		t.Errorf("got %v", all)
+	}
+	for i := range maxWatchedTokens + 1 {
+		add(strconv.Itoa(i), time.Hour)
+	}
+	if all := set.all(); len(all) != maxWatchedTokens || all[0].value != "1" {
+		t.Errorf("got %d tokens, from %s", len(all), all[0].value)
 	}
 }

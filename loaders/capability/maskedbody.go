@@ -12,8 +12,9 @@ import (
 
 // maskedBody overwrites secrets with asterisks, so that the body keeps its length.
 //
-// The end of an unfinished line may be the start of a secret, so it waits for what follows. How much
-// waits must not depend on whether it looks like one, or a client could guess a secret byte by byte.
+// The end of an unfinished line may be the start of a secret, so it waits for what follows. So does Base64
+// that may continue on the next line. How much waits must not depend on whether it looks like a secret,
+// or a client could guess one byte by byte.
 type maskedBody struct {
 	io.Closer
 	own  *forwardedHeaders
@@ -58,7 +59,8 @@ func (b *maskedBody) advance(scratch []byte) {
 	if !b.interactive && err != io.EOF { // a body that breaks off may do so within a secret
 		b.ready = max(b.sent, len(b.masked)-b.search.reach()-escapes.Layers*escapes.MaxLength)
 		if at := bytes.LastIndexByte(arrived, '\n'); at >= 0 {
-			b.ready = max(b.ready, earlier+at+1)
+			lineEnd := min(int64(earlier+at+1), b.search.unfinishedBase64()-b.dropped)
+			b.ready = max(b.ready, int(lineEnd))
 		}
 	}
 	clear(arrived)

@@ -217,6 +217,7 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 		lifetime = max(time.Until(token.Expiry), time.Second)
 	}
 	t.token, t.backoff = t.template.withValue(token.AccessToken), 0
+	t.token.expires = time.Now().Add(lifetime)
 	t.renewAt = started.Add(lifetime - lifetime/4)
 	t.expires = started.Add(lifetime - min(lifetime/10, maxExpiryMargin))
 }

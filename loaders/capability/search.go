@@ -6,6 +6,7 @@ package capability
 import (
 	"bytes"
 	"encoding/hex"
+	"math"
 	"slices"
 	"strings"
 
@@ -31,6 +32,7 @@ type bodyForm struct {
 	// A base64Form has these in place of text.
 	decoded  []bodyForm
 	shortest int // of their texts
+	longest  int // of their echoes, in characters of Base64
 }
 
 // bodyForms returns the forms of a secret as text. A query has + for a space. An origin may decode a secret that
@@ -165,6 +167,20 @@ func (s *search) source(depth int, offset int64) int64 {
 		offset = s.layers[depth-1].Source(offset)
 	}
 	return offset
+}
+
+// unfinishedBase64 returns the offset in the stream from which Base64 may still turn out to have a secret,
+// or math.MaxInt64.
+func (s *search) unfinishedBase64() int64 {
+	from := int64(math.MaxInt64)
+	for depth, scans := range s.scans {
+		for i := range scans {
+			if b := &scans[i].base64; len(b.run) > 0 {
+				from = min(from, s.source(depth, b.offsetOf(0)))
+			}
+		}
+	}
+	return from
 }
 
 // reach returns the length of the longest echo.

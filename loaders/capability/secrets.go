@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/cocache/cocache/internal/placeholder"
 )
@@ -24,6 +25,7 @@ type secret struct {
 	only        origins // nil: every allowed one
 	exposed     bool
 	tokens      *tokenSource // nil unless it is an OAuth secret
+	expires     time.Time    // of a token
 
 	echo      func() func(string) string // see echoReplacer
 	forms     func() []bodyForm
