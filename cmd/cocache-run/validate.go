@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host"
+	"github.com/cocache/cocache/host/author"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/telemetry/logging"
 )
@@ -50,6 +51,7 @@ func (v validate) check(ctx context.Context, io *streams) (*config.Config, error
 	if refused != nil && !errors.As(refused, &faults) {
 		return nil, refuse(refused)
 	}
+	cfg.Warnings = append(cfg.Warnings, author.ConfigWarnings(cfg)...)
 	warn(io, cfg.Warnings)
 	log := logging.New(io.err, logging.Options{})
 	log.Hide(cfg.Secrets()...)

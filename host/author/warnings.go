@@ -27,6 +27,24 @@ func (a Artifact) CodeWarnings(file string) []string {
 	return slices.Concat(a.Warnings, codeWarnings(engine, file, file+" (bundled)", a.Code))
 }
 
+// ConfigWarnings is [Loader.CodeWarnings] for all loaders of a configuration. It reports each source once.
+func ConfigWarnings(cfg *config.Config) (warnings []config.Fault) {
+	inspected := map[string]bool{}
+	for _, ns := range cfg.Namespaces {
+		source := ns.Code()
+		if source == nil || inspected[string(source.Source)] {
+			continue
+		}
+		inspected[string(source.Source)] = true
+		for _, message := range codeWarnings(source.Engine, "", source.Name, source.Source) {
+			warning := source.At
+			warning.Message = message
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings
+}
+
 // codeWarnings inspects code that is compiled under name. file, which may be empty, is where it came from.
 func codeWarnings(engine config.Engine, file, name string, code []byte) (warnings []string) {
 	if file != "" {
