@@ -31,6 +31,7 @@ import (
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/backend"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
+	"github.com/cocache/cocache/host/internal/service/membership"
 	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/host/internal/service/operator"
 	"github.com/cocache/cocache/host/internal/service/reload"
@@ -81,6 +82,7 @@ type Host struct {
 	reloader    *reload.Reloader
 	operator    *operator.Operator
 	handlers    *frontend.Handlers
+	member      *membership.Member // nil with the embedded store, and until the namespaces are open
 }
 
 // Options of a Host.
@@ -112,6 +114,10 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	h.listeners.Serve(h.handlers) // probes are answered while the loaders are compiled
 	if err := h.reloader.Start(cfg); err != nil {
 		return nil, errors.Join(exportError(err), h.Close())
+	}
+	if !cfg.Redis.Embedded() {
+		h.member = membership.Join(membership.Options{ID: h.roster.Self().ID, Redis: h.backend.Redis, Dir: h.registry.SpoolDir,
+			SuspectAll: cfg.Redis.AfterFailover == "sweep", Log: h.log})
 	}
 	h.capacity.Warnings(h.lifecycle.Stopping()) // which it logs
 	h.reloader.SetStep("waiting for database replication")
@@ -270,6 +276,7 @@ func (h *Host) Close() error {
 	h.replication.Close()
 	h.deployments.Close()
 	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()), h.registry.LostInvalidations())
+	h.member.Leave(h.registry.QueueOutcome())
 	h.usage.Close()
 	h.loaders.Close()
 	h.backend.Close()

@@ -91,7 +91,8 @@ type Client struct {
 	scanner     *transport.Scanner
 	broadcaster *broadcast.Broadcaster
 	orphans     *orphan.Releaser
-	recent      *failover.Memory // nil if the server cannot fail over
+	recent      *failover.Memory  // nil if the server cannot fail over
+	monitor     *failover.Monitor // nil in the same case
 	sweeper     *sweeper
 	compressor  codec.Compressor
 }

@@ -2,6 +2,7 @@ package l1
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/cocache/cocache/runtime/internal/failover"
@@ -20,7 +21,18 @@ func (c *Client) monitorFailovers() {
 	if observer, ok := c.opts.Observer.(failoverObserver); ok {
 		m.OnLoss = observer.Failover
 	}
+	c.monitor = m
 	c.redis.Go(m.Run)
+}
+
+// Outages counts the times that Redis, or a part of a cluster, has become unusable.
+// The service needs it; applications do not.
+func (c *Client) Outages() uint64 { return c.redis.Outages() }
+
+// SweepAll invalidates all caches within a second, as after a failover that has lost unknown writes. It reports false
+// if Options.AfterFailover forbids that, or the server is in this process. The service needs it; applications do not.
+func (c *Client) SweepAll(ctx context.Context) (swept bool) {
+	return c.monitor != nil && c.monitor.SweepAll(ctx)
 }
 
 // RecentWrites returns the log of the writes that a failover could lose. Package cache calls it;

@@ -57,7 +57,7 @@ var tiers = []string{
 
 	// The state that instances share.
 	"host/internal/records host/internal/service/backend host/internal/service/fdlimit host/config/effective host/listen host/internal/tenants/owner",
-	"host/internal/roster host/internal/replication/cdc host/internal/tenants/quota",
+	"host/internal/roster host/internal/service/membership host/internal/replication/cdc host/internal/tenants/quota",
 	"host/internal/service/fleet host/internal/tenants/usage host/problem",
 	"host/internal/tenants/account host/internal/region/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",

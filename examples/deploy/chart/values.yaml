@@ -56,7 +56,7 @@ resources:
   limits: { cpu: 2, memory: 2Gi }
 
 # A volume for each instance's copy of the tenants and their deployed code.
-# Without it, a pod that is replaced during a Redis outage loses its queued invalidations.
+# Without it, a pod that is replaced during a Redis outage loses its queued invalidations, and the others empty all caches.
 # Kubernetes does not allow changes of these values after the installation.
 persistence:
   enabled: true

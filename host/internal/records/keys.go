@@ -65,6 +65,7 @@ var (
 	KnownNames       = Kind{"!namespaces", Service}
 	LastPurge        = Kind{"!purges", Service}
 	Instances        = Kind{"!instances", Service}
+	Members          = Kind{"!members", Service}
 	Configurations   = Kind{"!configurations", Service}
 	Activity         = Kind{"!activity:v1:{instance}", Service}
 	History          = Kind{"!history:v1:{minute}", Service}
@@ -82,7 +83,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, Generation, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
 		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

@@ -26,6 +26,7 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/service/membership"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	wire "github.com/cocache/cocache/runtime/entry"
@@ -48,6 +49,7 @@ type spool struct {
 	known    map[string]bool          // guarded by mu; the paths that this process has written or read
 	restored map[cache.Backlog]string // guarded by mu; the undelivered ones from files, with their storage names
 	lost     map[string]bool          // guarded by mu; the qualified names of the namespaces that lost any
+	left     bool                     // guarded by mu; a saved queue was not delivered
 }
 
 func newSpool(service *Registry) *spool {
@@ -135,7 +137,10 @@ func (s *spool) deliver(ctx context.Context, q *spooled) {
 		return
 	}
 	log.Warn("invalidations saved; the next instance that uses this directory delivers them; "+
-		"if none will, run invalidate-all on this namespace when Redis has recovered", "directory", s.dir())
+		"if none will, and the others have not lost Redis too, run invalidate-all on this namespace", "directory", s.dir())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.left = true
 }
 
 func (s *spool) remove(paths []string) {
@@ -262,6 +267,22 @@ func (s *spool) backlogs(name string) (found []cache.Backlog) {
 		}
 	}
 	return found
+}
+
+// SpoolDir returns the directory of the saved queues, or "".
+func (r *Registry) SpoolDir() string { return r.spool.dir() }
+
+// QueueOutcome says what Close has done with the queued invalidations.
+func (r *Registry) QueueOutcome() membership.Queue {
+	r.spool.mu.Lock()
+	defer r.spool.mu.Unlock()
+	switch {
+	case len(r.spool.lost) > 0:
+		return membership.Lost
+	case r.spool.left:
+		return membership.Saved
+	}
+	return membership.Delivered
 }
 
 // LostInvalidations returns an error if Close has neither delivered nor saved all queued invalidations.

@@ -120,6 +120,16 @@ func (m *Monitor) query(ctx context.Context, conn *transport.Conn, section strin
 	return r
 }
 
+// SweepAll has all caches swept by the next check, unless the Mode forbids it. It may be called beside Run.
+func (m *Monitor) SweepAll(ctx context.Context) (swept bool) {
+	if m.Mode == Repeat {
+		return false
+	}
+	m.SweepTransient(ctx)
+	m.Memory.markLost(time.Now(), true)
+	return true
+}
+
 func (m *Monitor) report(ctx context.Context, l loss) {
 	sweep := m.Mode == Sweep && !l.unsampled || m.Mode == Auto && l.unbounded
 	if sweep {

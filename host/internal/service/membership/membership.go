@@ -1,0 +1,187 @@
+// Package membership repairs the loss of an instance that ends with queued invalidations and is not replaced,
+// as when its node is drained during a Redis outage (I46 in docs/internals/invariants.md):
+//
+//  1. Each instance renews a line in Redis, and removes it when it has ended with an empty queue.
+//  2. An instance that has seen an outage sets a deadline for all that were renewing before it. One that
+//     ends with a queue sets its own deadline, if it can.
+//  3. A renewal removes the deadline. So does the next instance that uses the same directory, because it
+//     delivers the saved queue.
+//  4. When a deadline passes, every instance sweeps its caches.
+//
+// A crash without an outage causes no sweep, unless Options.SuspectAll is set.
+package membership
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	renewInterval = 10 * time.Second
+	// grace is how long an instance or its replacement has to renew after an outage.
+	grace = 3 * renewInterval
+	// retention is how long the line of an instance that has crashed is kept, and so the longest outage.
+	retention = 7 * 24 * time.Hour
+	// leaveTimeout bounds the delay that an unreachable Redis adds to a shutdown.
+	leaveTimeout = 200 * time.Millisecond
+
+	// markerSuffix ends the name of the empty file by which an instance asks to be replaced.
+	markerSuffix = ".stopped"
+	// none is the script's word for no instance, and for no renewal.
+	none = "0"
+)
+
+// The actions of the script.
+const (
+	renew   = "renew"
+	leave   = "leave"   // with an empty queue
+	abandon = "abandon" // with a queue
+)
+
+//go:embed renew.lua
+var renewSource string
+
+var renewScript = l1.NewRecordScript("membership", renewSource)
+
+// Redis is implemented by *l1.Client.
+type Redis interface {
+	records.Redis
+	Outages() uint64
+	SweepAll(ctx context.Context) (swept bool)
+}
+
+// Options are all required, except SuspectAll.
+type Options struct {
+	ID    string // alphanumeric
+	Redis Redis
+	// Dir returns the directory of the saved queues, or "".
+	Dir func() string
+	// SuspectAll treats every instance that stops renewing as if there had been an outage.
+	SuspectAll bool
+	Log        *slog.Logger
+}
+
+// Member is this instance. A nil Member does nothing.
+type Member struct {
+	opts    Options
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	// The rest belongs to the goroutine that renews, and then to Leave.
+	renewed string // Redis's time at the last renewal
+	outages uint64 // their count before it
+	failed  bool   // the last attempt
+	swept   string // the vanished instance for which the caches were swept after it
+}
+
+// Join starts to renew. The saved queues must have been restored. The caller must call Leave.
+func Join(o Options) *Member {
+	ctx, cancel := context.WithCancel(context.Background())
+	m := &Member{opts: o, cancel: cancel, renewed: none, swept: none}
+	m.running.Go(func() {
+		for m.renew(ctx); wait.Sleep(ctx, renewInterval); {
+			m.renew(ctx)
+		}
+	})
+	return m
+}
+
+func (m *Member) renew(ctx context.Context) {
+	dir := m.opts.Dir()
+	replaced := stoppedIn(dir)
+	vanished, err := m.send(ctx, renew, replaced...)
+	if err != nil {
+		return // the status reports the state of Redis
+	}
+	for _, id := range replaced {
+		_ = os.Remove(filepath.Join(dir, id+markerSuffix)) // replacing it again is harmless
+	}
+	m.swept = vanished
+	switch {
+	case vanished == none:
+	case m.opts.Redis.SweepAll(ctx):
+		m.opts.Log.Warn("an instance may have ended with queued invalidations; sweeping caches", "vanished", vanished)
+	default:
+		m.opts.Log.Warn("an instance may have ended with queued invalidations; run invalidate-all, "+
+			"because redis.after-failover: repeat prevents a sweep", "vanished", vanished)
+	}
+}
+
+// send runs the script, and returns the instance for which this one must sweep.
+func (m *Member) send(ctx context.Context, action string, replaced ...string) (vanished string, _ error) {
+	outages := m.opts.Redis.Outages()
+	lastBeforeOutage := ""
+	if m.failed || outages != m.outages || m.opts.SuspectAll {
+		lastBeforeOutage = m.renewed
+	}
+	args := []string{m.opts.ID, action, m.swept, lastBeforeOutage, seconds(grace), seconds(retention)}
+	reply, err := m.opts.Redis.Eval(ctx, renewScript, records.Members.Key(), append(args, replaced...)...)
+	if err == nil && len(reply) != 2 {
+		err = fmt.Errorf("update the membership: unexpected reply %q", reply)
+	}
+	if err != nil {
+		m.failed = m.failed || ctx.Err() == nil
+		return "", err
+	}
+	m.failed = false
+	m.outages = outages
+	m.renewed = reply[0]
+	return reply[1], nil
+}
+
+// Queue says what became of the invalidations that were queued when an instance began to end.
+type Queue int
+
+// The outcomes, from the best to the worst.
+const (
+	Delivered Queue = iota
+	Saved
+	Lost
+)
+
+// Leave ends the membership. The namespaces must be closed, and Redis still open.
+func (m *Member) Leave(q Queue) {
+	if m == nil {
+		return
+	}
+	m.cancel()
+	m.running.Wait()
+	action := leave
+	if q != Delivered {
+		action = abandon
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+	defer cancel()
+	_, err := m.send(ctx, action)
+	isStillListed := err != nil && m.renewed != none
+	if dir := m.opts.Dir(); dir != "" && (q == Saved || q == Delivered && isStillListed) {
+		_ = records.WriteFile(dir, m.opts.ID+markerSuffix, nil) // without it, the others sweep
+	}
+}
+
+// stoppedIn returns the instances that have left a marker in dir.
+func stoppedIn(dir string) (ids []string) {
+	if dir == "" {
+		return nil
+	}
+	names, _ := fs.Glob(os.DirFS(dir), "*"+markerSuffix) // the pattern is valid
+	for _, name := range names {
+		ids = append(ids, strings.TrimSuffix(name, markerSuffix))
+	}
+	return ids
+}
+
+func seconds(d time.Duration) string { return strconv.Itoa(int(d.Seconds())) }

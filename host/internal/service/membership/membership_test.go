@@ -1,0 +1,227 @@
+package membership_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/service/membership"
+	"github.com/cocache/cocache/runtime/embedded"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+const (
+	// settled exceeds the grace period and the renewals before and after it.
+	settled    = 70 * time.Second
+	longOutage = 3 * time.Minute
+)
+
+type fleet struct {
+	*testing.T
+	redis      *l1.Client
+	isDown     atomic.Bool
+	suspectAll bool
+}
+
+func withFleet(t *testing.T, test func(f *fleet)) {
+	synctest.Test(t, func(t *testing.T) {
+		server := embedded.New()
+		defer server.Close()
+		redis := l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: server.Dial})
+		defer redis.Close()
+		test(&fleet{T: t, redis: redis})
+	})
+}
+
+// instance has a connection of its own, which can fail.
+type instance struct {
+	*membership.Member
+	fleet                  *fleet
+	isCutOff, losesReplies atomic.Bool
+	outages                atomic.Uint64
+	sweeps                 atomic.Int64
+}
+
+func (f *fleet) start(id, dir string) *instance {
+	in := &instance{fleet: f}
+	in.Member = membership.Join(membership.Options{
+		ID: id, Redis: in, Dir: func() string { return dir }, SuspectAll: f.suspectAll, Log: slog.New(slog.DiscardHandler),
+	})
+	f.Cleanup(in.crash)
+	time.Sleep(time.Second) // the instances renew in turn
+	return in
+}
+
+func (in *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
+	if in.isCutOff.Load() || in.fleet.isDown.Load() {
+		return nil, errors.New("connection refused")
+	}
+	reply, err := in.fleet.redis.Eval(ctx, s, key, args...)
+	if in.losesReplies.Load() {
+		return nil, errors.New("timeout")
+	}
+	return reply, err
+}
+
+func (in *instance) Outages() uint64 { return in.outages.Load() }
+
+func (in *instance) SweepAll(context.Context) bool {
+	in.sweeps.Add(1)
+	return true
+}
+
+func (in *instance) crash() {
+	in.isCutOff.Store(true)
+	in.Leave(membership.Lost)
+}
+
+func (f *fleet) outage(length time.Duration, during func()) {
+	f.isDown.Store(true)
+	during()
+	time.Sleep(length)
+	f.isDown.Store(false)
+}
+
+func (f *fleet) wantSweeps(want int64, instances ...*instance) {
+	f.Helper()
+	time.Sleep(settled)
+	for i, in := range instances {
+		if got := in.sweeps.Load(); got != want {
+			f.Errorf("instance %d has swept %d times, want %d", i, got, want)
+		}
+	}
+}
+
+func TestOthersSweepUnlessAnInstanceIsReplaced(t *testing.T) {
+	for name, c := range map[string]struct {
+		queue      membership.Queue
+		isReplaced bool
+		sweeps     int64
+	}{
+		"saved and replaced": {membership.Saved, true, 0},
+		"empty and replaced": {membership.Delivered, true, 0},
+		"lost and replaced":  {membership.Lost, true, 1},
+		"saved":              {membership.Saved, false, 1},
+		"empty":              {membership.Delivered, false, 1}, // the others cannot know that
+	} {
+		for _, length := range []time.Duration{15 * time.Second, longOutage} {
+			t.Run(name+" in "+length.String(), func(t *testing.T) {
+				withFleet(t, func(f *fleet) {
+					dir := f.TempDir()
+					a, b := f.start("a", f.TempDir()), f.start("b", "")
+					leaving := f.start("c", dir)
+					f.outage(length, func() {
+						leaving.Leave(c.queue)
+						if c.isReplaced {
+							f.start("d", dir)
+						}
+					})
+					f.wantSweeps(c.sweeps, a, b)
+					f.wantSweeps(c.sweeps, a, b) // and never again
+					if files, _ := os.ReadDir(dir); c.isReplaced && len(files) > 0 {
+						f.Errorf("the directory still has %v", files)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestOutageAloneCausesNoSweep(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a, b := f.start("a", ""), f.start("b", "")
+		f.start("crashed", "").crash()
+		f.start("stopped", "").Leave(membership.Delivered)
+		f.wantSweeps(0, a, b)
+		leaving := f.start("c", "")
+		f.outage(longOutage, func() {})
+		leaving.Leave(membership.Delivered)
+		f.wantSweeps(0, a, b)
+	})
+}
+
+func TestNoLineStaysForever(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		key := records.Members.Key()
+		if err := records.Setter("set", 0)(f.Context(), f.redis, key, "v1 crashed 1 0 0"); err != nil {
+			f.Fatal(err)
+		}
+		f.start("a", "").Leave(membership.Delivered)
+		if stored, err := records.Getter("get")(f.Context(), f.redis, key); stored != "" || err != nil {
+			f.Errorf("Redis still has %q, %v", stored, err)
+		}
+	})
+}
+
+func TestOutageBetweenTwoRenewalsCounts(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a := f.start("a", "")
+		f.start("b", "").crash()
+		a.outages.Add(1)
+		f.wantSweeps(1, a)
+	})
+}
+
+func TestInstanceThatStartsInAnOutageSweeps(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		only := f.start("a", f.TempDir())
+		var next *instance
+		f.outage(longOutage, func() {
+			only.Leave(membership.Saved)
+			time.Sleep(longOutage)
+			next = f.start("b", f.TempDir())
+		})
+		f.wantSweeps(1, next)
+	})
+}
+
+func TestInstanceThatReachesOnlyItsLineAsksForASweep(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a := f.start("a", "")
+		f.start("b", f.TempDir()).Leave(membership.Saved) // another shard of a cluster is down
+		f.wantSweeps(1, a)
+	})
+}
+
+func TestSuspectAllNeedsNoOutage(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		f.suspectAll = true
+		a, b := f.start("a", ""), f.start("b", f.TempDir())
+		f.start("c", "").Leave(membership.Delivered)
+		f.wantSweeps(0, a, b)
+		b.isCutOff.Store(true)
+		b.Leave(membership.Saved)
+		f.wantSweeps(1, a)
+	})
+}
+
+func TestLostRepliesLoseNoSweep(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a, b := f.start("a", ""), f.start("b", "")
+		f.outage(longOutage, func() {
+			b.crash()
+			a.losesReplies.Store(true)
+		})
+		f.wantSweeps(0, a)
+		a.losesReplies.Store(false)
+		f.wantSweeps(1, a)
+	})
+}
+
+func TestSweepIsLeftToTheNextInstance(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a := f.start("a", "")
+		f.start("b", "").Leave(membership.Lost)
+		a.isCutOff.Store(true)
+		f.wantSweeps(0, a)
+		a.isCutOff.Store(false)
+		a.Leave(membership.Delivered) // it finds that the deadline has passed
+		f.wantSweeps(1, f.start("c", ""))
+	})
+}
