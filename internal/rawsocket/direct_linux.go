@@ -113,15 +113,18 @@ func (c *call) send(fd uintptr) (done bool) {
 }
 
 func (c *call) transfer(trap, fd uintptr) {
-	keepMonitorAwake()
 	for {
-		n, _, errno := syscall.RawSyscall(trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)))
-		c.errno = errno
-		if errno == 0 {
+		var n uintptr
+		if monitorAlarm.admit() {
+			n, _, c.errno = syscall.RawSyscall(trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)))
+		} else {
+			n, _, c.errno = syscall.Syscall(trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)))
+		}
+		if c.errno == 0 {
 			c.buffer = c.buffer[n:]
 			c.n += int(n)
 		}
-		if errno != syscall.EINTR {
+		if c.errno != syscall.EINTR {
 			return
 		}
 	}

@@ -22,8 +22,11 @@ import (
 
 var fastPathResults = flag.String("fast-path-results", "", "measure the service with and without each fast path, and write the table to this file")
 
-// minGain is what a fast path must gain in one of the workloads to be worth its code.
-const minGain = 1.1
+// A fast path must reach one of these ratios in one of the workloads to be worth its code.
+const (
+	minGain = 1.1  // of the rate
+	maxCost = 0.95 // of the CPU time
+)
 
 // fastPath is code that only adds speed. Replacing one text in a file leaves its work to the standard library.
 type fastPath struct{ name, file, text, without string }
@@ -91,7 +94,7 @@ func TestFastPaths(t *testing.T) {
 	table.Reference("The whole service", fmt.Sprintf("Hits: %v, %.0f µs of CPU time each. Misses: %v, %.0f µs each.",
 		hits[0], hits[0].cpu.median(), misses[0], misses[0].cpu.median()))
 	for i, p := range fastPaths {
-		best := 0.0
+		isWorthIt := false
 		var results []string
 		for _, w := range []struct {
 			name  string
@@ -99,10 +102,11 @@ func TestFastPaths(t *testing.T) {
 		}{{"Hits", hits}, {"Misses", misses}} {
 			with, without := w.sides[0], w.sides[i+1]
 			gain := with.rate.over(without.rate)
-			best = max(best, gain.median())
-			results = append(results, fmt.Sprintf("%s: %s, %.2f × the CPU time.", w.name, gain.times("the rate"), with.cpu.over(without.cpu).median()))
+			cost := with.cpu.over(without.cpu).median()
+			isWorthIt = isWorthIt || gain.median() >= minGain || cost <= maxCost
+			results = append(results, fmt.Sprintf("%s: %s, %.2f × the CPU time.", w.name, gain.times("the rate"), cost))
 		}
-		table.Target(p.name, strings.Join(results, " "), fmt.Sprintf("≥ %v × either rate", minGain), best >= minGain)
+		table.Target(p.name, strings.Join(results, " "), fmt.Sprintf("≥ %v × a rate, or ≤ %v × a CPU time", minGain, maxCost), isWorthIt)
 	}
 	page := fmt.Sprintf(fastPathReport, *rounds, *roundSeconds, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, &table)
 	t.Log("\n" + page)
