@@ -117,7 +117,8 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	}
 	if !cfg.Redis.Embedded() {
 		h.member = membership.Join(membership.Options{ID: h.roster.Self().ID, Redis: h.backend.Redis, Dir: h.registry.SpoolDir,
-			SuspectAll: cfg.Redis.AfterFailover == "sweep", Log: h.log})
+			ConfigDigest: func() string { return h.roster.Self().ConfigDigest },
+			SuspectAll:   cfg.Redis.AfterFailover == "sweep", Log: h.log})
 	}
 	h.capacity.Warnings(h.lifecycle.Stopping()) // which it logs
 	h.reloader.SetStep("waiting for database replication")
@@ -275,6 +276,7 @@ func (h *Host) Close() error {
 	h.catalog.Close()
 	h.replication.Close()
 	h.deployments.Close()
+	h.member.Stop()
 	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()), h.registry.LostInvalidations())
 	h.member.Leave(h.registry.QueueOutcome())
 	h.usage.Close()

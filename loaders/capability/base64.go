@@ -18,7 +18,7 @@ const (
 	// minWrappedLine is how many characters must precede a line break within Base64. Encoders write 60 to 76.
 	minWrappedLine = 40
 	// maxLineBreak bounds such a break with the indentation that follows it, in bytes.
-	maxLineBreak = 18
+	maxLineBreak = minWrappedLine
 )
 
 // base64Form matches Base64, in either alphabet, of any text that has one of the forms.
@@ -33,7 +33,7 @@ func base64Form(decoded []bodyForm) bodyForm {
 			form.anchors = append(form.anchors, anchor[:len(anchor)/2], anchor[len(anchor)/2:]) // a line break spares one
 		}
 	}
-	form.reach = 2*form.longest + 2*maxLineBreak // for searchGrowth, line breaks, and escapes of + and /
+	form.reach = 3*form.longest + 2*maxLineBreak // for searchGrowth, line breaks, and escapes of + and /
 	slices.Sort(form.anchors)
 	form.anchors = slices.Compact(form.anchors)
 	return form

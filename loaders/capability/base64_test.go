@@ -22,8 +22,10 @@ func maskEncoded(secret string, from io.Reader) *maskedBody {
 }
 
 func TestSecretIsFoundInBase64WithLineBreaks(t *testing.T) {
+	widths := map[string]int{"\n": 64, "\r\n": 76, `\n`: 60, "%0D%0A": 76, "&#13;\n": 76}
+	widths["\n"+strings.Repeat(" ", maxLineBreak-1)] = minWrappedLine
 	for _, key := range []string{"s3cret", apiKey, strings.Repeat("0123456789", 12) + "x"} {
-		for lineBreak, width := range map[string]int{"\n": 64, "\r\n": 76, `\n`: 60, "%0D%0A": 76, "&#13;\n": 76, "\n        ": 72} {
+		for lineBreak, width := range widths {
 			for before := 150; before < 150+width*3/4; before++ {
 				text := wrapBase64(strings.Repeat(".", before)+key+strings.Repeat(".", 200), width, lineBreak)
 				if !newSecret(key).occursIn([]byte(text)) {
@@ -34,7 +36,7 @@ func TestSecretIsFoundInBase64WithLineBreaks(t *testing.T) {
 				start, end := positionOf((before*4+2)/3), positionOf((before+len(key))*4/3-1)+1
 				for _, from := range []io.Reader{strings.NewReader(text), iotest.OneByteReader(strings.NewReader(text))} {
 					got, err := io.ReadAll(maskEncoded(key, from))
-					if err != nil || strings.Trim(string(got[start:end]), "*") != "" || got[0] == '*' || got[end+20] == '*' {
+					if err != nil || strings.Trim(string(got[start:end]), "*") != "" || got[0] == '*' || got[end+2*maxLineBreak] == '*' {
 						t.Fatalf("%s after %d bytes: %s, %v", key, before, got, err)
 					}
 				}

@@ -25,7 +25,7 @@ func (c *Client) monitorFailovers() {
 	c.redis.Go(m.Run)
 }
 
-// Outages counts the times that Redis, or a part of a cluster, has become unusable.
+// Outages grows when Redis becomes unusable, and keeps growing while a part of a cluster is.
 // The service needs it; applications do not.
 func (c *Client) Outages() uint64 { return c.redis.Outages() }
 

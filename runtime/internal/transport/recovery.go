@@ -129,10 +129,10 @@ func (c *Client) monitorSlots(cause error) {
 		if c.updateSlots(ctx); !c.slots.AnyOpen() {
 			return
 		}
-		c.outages.Add(1)
 		c.opts.Logger.Warn("some Redis Cluster slots are unavailable; continuing with the others", "error", cause)
 		retry := wait.Backoff{Delay: minRetryDelay, Max: maxProbeDelay}
 		for c.slots.AnyOpen() {
+			c.outages.Add(1)
 			if !retry.Wait(ctx) {
 				return
 			}

@@ -50,6 +50,9 @@ func testRemovedDuringAnOutage(t *testing.T, binary string) {
 	if status := statusOf(removed, "DELETE"); status != http.StatusAccepted {
 		t.Fatalf("the invalidation was not queued: %d", status)
 	}
+	servicetest.Eventually(t, "the queue is reported", func() bool {
+		return strings.Contains(servicetest.Do(t, removed.Admin, "GET /readyz?verbose", "").Body, "invalidations are pending")
+	})
 	removed.Signal(t, syscall.SIGTERM)
 	removed.Wait()
 	link.Restore()

@@ -6,7 +6,7 @@
 //     ends with a queue sets its own deadline, if it can.
 //  3. A renewal removes the deadline. So does the next instance that uses the same directory, because it
 //     delivers the saved queue.
-//  4. When a deadline passes, every instance sweeps its caches.
+//  4. The instance that finds a deadline passed sweeps its caches, and so do those with another configuration.
 //
 // A crash without an outage causes no sweep, unless Options.SuspectAll is set.
 package membership
@@ -67,6 +67,8 @@ type Redis interface {
 type Options struct {
 	ID    string // alphanumeric
 	Redis Redis
+	// ConfigDigest returns a word that is equal on instances with the same namespaces.
+	ConfigDigest func() string
 	// Dir returns the directory of the saved queues, or "".
 	Dir func() string
 	// SuspectAll treats every instance that stops renewing as if there had been an outage.
@@ -81,10 +83,11 @@ type Member struct {
 	running sync.WaitGroup
 
 	// The rest belongs to the goroutine that renews, and then to Leave.
-	renewed string // Redis's time at the last renewal
-	outages uint64 // their count before it
-	failed  bool   // the last attempt
-	swept   string // the vanished instance for which the caches were swept after it
+	replaced []string // the instances whose markers this one has taken, and whose lines it has yet to remove
+	renewed  string   // Redis's time at the last renewal
+	outages  uint64   // their count before it
+	failed   bool     // the last attempt
+	swept    string   // the vanished instance for which the caches were swept after it
 }
 
 // Join starts to renew. The saved queues must have been restored. The caller must call Leave.
@@ -100,16 +103,12 @@ func Join(o Options) *Member {
 }
 
 func (m *Member) renew(ctx context.Context) {
-	dir := m.opts.Dir()
-	replaced := stoppedIn(dir)
-	vanished, err := m.send(ctx, renew, replaced...)
+	m.takeMarkers()
+	vanished, err := m.send(ctx, renew)
 	if err != nil {
 		return // the status reports the state of Redis
 	}
-	for _, id := range replaced {
-		_ = os.Remove(filepath.Join(dir, id+markerSuffix)) // replacing it again is harmless
-	}
-	m.swept = vanished
+	m.swept = vanished // the next renewal confirms it
 	switch {
 	case vanished == none:
 	case m.opts.Redis.SweepAll(ctx):
@@ -121,14 +120,14 @@ func (m *Member) renew(ctx context.Context) {
 }
 
 // send runs the script, and returns the instance for which this one must sweep.
-func (m *Member) send(ctx context.Context, action string, replaced ...string) (vanished string, _ error) {
+func (m *Member) send(ctx context.Context, action string) (vanished string, _ error) {
 	outages := m.opts.Redis.Outages()
 	lastBeforeOutage := ""
 	if m.failed || outages != m.outages || m.opts.SuspectAll {
 		lastBeforeOutage = m.renewed
 	}
-	args := []string{m.opts.ID, action, m.swept, lastBeforeOutage, seconds(grace), seconds(retention)}
-	reply, err := m.opts.Redis.Eval(ctx, renewScript, records.Members.Key(), append(args, replaced...)...)
+	args := []string{m.opts.ID, m.opts.ConfigDigest(), action, m.swept, lastBeforeOutage, seconds(grace), seconds(retention)}
+	reply, err := m.opts.Redis.Eval(ctx, renewScript, records.Members.Key(), append(args, m.replaced...)...)
 	if err == nil && len(reply) != 2 {
 		err = fmt.Errorf("update the membership: unexpected reply %q", reply)
 	}
@@ -137,6 +136,7 @@ func (m *Member) send(ctx context.Context, action string, replaced ...string) (v
 		return "", err
 	}
 	m.failed = false
+	m.replaced = nil
 	m.outages = outages
 	m.renewed = reply[0]
 	return reply[1], nil
@@ -152,36 +152,53 @@ const (
 	Lost
 )
 
+// Stop ends the renewals. It must precede the closing of the namespaces, after which a sweep would miss them.
+func (m *Member) Stop() {
+	if m != nil {
+		m.cancel()
+		m.running.Wait()
+	}
+}
+
 // Leave ends the membership. The namespaces must be closed, and Redis still open.
 func (m *Member) Leave(q Queue) {
 	if m == nil {
 		return
 	}
-	m.cancel()
-	m.running.Wait()
+	m.Stop()
 	action := leave
 	if q != Delivered {
 		action = abandon
 	}
+	m.swept = none // the closing may have interrupted it
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
 	_, err := m.send(ctx, action)
-	isStillListed := err != nil && m.renewed != none
-	if dir := m.opts.Dir(); dir != "" && (q == Saved || q == Delivered && isStillListed) {
-		_ = records.WriteFile(dir, m.opts.ID+markerSuffix, nil) // without it, the others sweep
+	dir := m.opts.Dir()
+	if dir == "" || q == Lost {
+		return
+	}
+	stopped := m.replaced
+	if q == Saved || err != nil && m.renewed != none {
+		stopped = append(stopped, m.opts.ID)
+	}
+	for _, id := range stopped {
+		_ = records.WriteFile(dir, id+markerSuffix, nil) // without it, the others sweep
 	}
 }
 
-// stoppedIn returns the instances that have left a marker in dir.
-func stoppedIn(dir string) (ids []string) {
+// takeMarkers removes the markers at once, so that none is left if this instance crashes with a queue of its own.
+func (m *Member) takeMarkers() {
+	dir := m.opts.Dir()
 	if dir == "" {
-		return nil
+		return
 	}
 	names, _ := fs.Glob(os.DirFS(dir), "*"+markerSuffix) // the pattern is valid
 	for _, name := range names {
-		ids = append(ids, strings.TrimSuffix(name, markerSuffix))
+		if os.Remove(filepath.Join(dir, name)) == nil {
+			m.replaced = append(m.replaced, strings.TrimSuffix(name, markerSuffix))
+		}
 	}
-	return ids
 }
 
 func seconds(d time.Duration) string { return strconv.Itoa(int(d.Seconds())) }

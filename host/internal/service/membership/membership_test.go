@@ -27,6 +27,7 @@ type fleet struct {
 	redis      *l1.Client
 	isDown     atomic.Bool
 	suspectAll bool
+	config     string // of the instances that start
 }
 
 func withFleet(t *testing.T, test func(f *fleet)) {
@@ -49,9 +50,10 @@ type instance struct {
 }
 
 func (f *fleet) start(id, dir string) *instance {
-	in := &instance{fleet: f}
+	in, config := &instance{fleet: f}, f.config
 	in.Member = membership.Join(membership.Options{
-		ID: id, Redis: in, Dir: func() string { return dir }, SuspectAll: f.suspectAll, Log: slog.New(slog.DiscardHandler),
+		ID: id, Redis: in, Dir: func() string { return dir }, ConfigDigest: func() string { return config },
+		SuspectAll: f.suspectAll, Log: slog.New(slog.DiscardHandler),
 	})
 	f.Cleanup(in.crash)
 	time.Sleep(time.Second) // the instances renew in turn
@@ -91,10 +93,12 @@ func (f *fleet) outage(length time.Duration, during func()) {
 func (f *fleet) wantSweeps(want int64, instances ...*instance) {
 	f.Helper()
 	time.Sleep(settled)
-	for i, in := range instances {
-		if got := in.sweeps.Load(); got != want {
-			f.Errorf("instance %d has swept %d times, want %d", i, got, want)
-		}
+	var got int64
+	for _, in := range instances {
+		got += in.sweeps.Load()
+	}
+	if got != want {
+		f.Errorf("%d sweeps, want %d", got, want)
 	}
 }
 
@@ -114,16 +118,17 @@ func TestOthersSweepUnlessAnInstanceIsReplaced(t *testing.T) {
 			t.Run(name+" in "+length.String(), func(t *testing.T) {
 				withFleet(t, func(f *fleet) {
 					dir := f.TempDir()
-					a, b := f.start("a", f.TempDir()), f.start("b", "")
+					others := []*instance{f.start("a", f.TempDir()), f.start("b", "")}
 					leaving := f.start("c", dir)
 					f.outage(length, func() {
 						leaving.Leave(c.queue)
 						if c.isReplaced {
-							f.start("d", dir)
+							f.start("d", dir).Leave(min(c.queue, membership.Saved))
+							others = append(others, f.start("e", dir))
 						}
 					})
-					f.wantSweeps(c.sweeps, a, b)
-					f.wantSweeps(c.sweeps, a, b) // and never again
+					f.wantSweeps(c.sweeps, others...)
+					f.wantSweeps(c.sweeps, others...) // and never again
 					if files, _ := os.ReadDir(dir); c.isReplaced && len(files) > 0 {
 						f.Errorf("the directory still has %v", files)
 					}
@@ -149,7 +154,7 @@ func TestOutageAloneCausesNoSweep(t *testing.T) {
 func TestNoLineStaysForever(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		key := records.Members.Key()
-		if err := records.Setter("set", 0)(f.Context(), f.redis, key, "v1 crashed 1 0 0"); err != nil {
+		if err := records.Setter("set", 0)(f.Context(), f.redis, key, "v1 crashed config 1 0 0"); err != nil {
 			f.Fatal(err)
 		}
 		f.start("a", "").Leave(membership.Delivered)
@@ -223,5 +228,63 @@ func TestSweepIsLeftToTheNextInstance(t *testing.T) {
 		a.isCutOff.Store(false)
 		a.Leave(membership.Delivered) // it finds that the deadline has passed
 		f.wantSweeps(1, f.start("c", ""))
+	})
+}
+
+func TestUnconfirmedSweepIsRepeated(t *testing.T) {
+	for name, end := range map[string]func(*instance){
+		"crash":    (*instance).crash,
+		"shutdown": func(in *instance) { in.Leave(membership.Delivered) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, func(f *fleet) {
+				a := f.start("a", "")
+				f.start("b", "").Leave(membership.Lost)
+				for range settled / time.Second {
+					if a.sweeps.Load() == 0 {
+						time.Sleep(time.Second)
+					}
+				}
+				end(a)
+				f.wantSweeps(2, a, f.start("c", ""))
+			})
+		})
+	}
+}
+
+func TestInstanceWithOtherNamespacesSweepsToo(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a := f.start("a", "")
+		f.config = "other"
+		b := f.start("b", "")
+		f.start("c", "").Leave(membership.Lost)
+		f.wantSweeps(1, a)
+		f.wantSweeps(1, b)
+	})
+}
+
+func TestReplacementKnowsOfTheOutage(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		dir := f.TempDir()
+		a, b := f.start("a", dir), f.start("b", f.TempDir())
+		f.outage(longOutage, func() {
+			a.Leave(membership.Delivered)
+			b.Leave(membership.Saved)
+		})
+		f.wantSweeps(1, f.start("c", dir))
+	})
+}
+
+func TestReplacementThatCrashesReplacesNobody(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		dir := f.TempDir()
+		a := f.start("a", dir)
+		var last *instance
+		f.outage(longOutage, func() {
+			a.Leave(membership.Delivered)
+			f.start("b", dir).crash()
+			last = f.start("c", dir)
+		})
+		f.wantSweeps(1, last)
 	})
 }

@@ -1,28 +1,33 @@
 -- Renews or ends the membership of one instance, and decides which others have vanished.
 --
--- KEYS[1] has a line "v1 ID SEEN DUE OWED" per instance. SEEN is the time of its last renewal, in seconds.
--- It has vanished unless it renews by DUE. OWED is a vanished instance for which it has yet to sweep. 0 means none.
+-- KEYS[1] has a line "v1 ID CONFIG SEEN DUE OWED" per instance. CONFIG is the digest of its configuration, and SEEN the
+-- time of its last renewal, in seconds. It has vanished unless it renews by DUE. OWED is a vanished instance for which
+-- it has yet to confirm a sweep. 0 means none.
 --
 -- ARGV ends with the IDs of the instances that the caller replaces. Returns the time, and the caller's OWED.
-local id, action, swept = ARGV[1], ARGV[2], ARGV[3]
-local outage = tonumber(ARGV[4]) -- nil, or the time of the caller's last renewal before an outage, or 0 if it had none
-local grace, retention = tonumber(ARGV[5]), tonumber(ARGV[6])
+local id, config, action, swept = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local outage = tonumber(ARGV[5]) -- nil, or the time of the caller's last renewal before an outage, or 0 if it had none
+local grace, retention = tonumber(ARGV[6]), tonumber(ARGV[7])
 local now = tonumber(redis.call('TIME')[1])
 
 local isOwn = {[id] = true}
-for i = 7, #ARGV do isOwn[ARGV[i]] = true end
+for i = 8, #ARGV do isOwn[ARGV[i]] = true end
 
-local own = {id = id, seen = now, due = 0, owed = '0'}
-local others, newest = {}, 0
-for name, seen, due, owed in string.gmatch(redis.call('GET', KEYS[1]) or '', 'v1 (%w+) (%d+) (%d+) (%w+)') do
-  if not isOwn[name] then
-    others[#others + 1] = {id = name, seen = tonumber(seen), due = tonumber(due), owed = owed}
-    newest = math.max(newest, tonumber(seen))
-  elseif owed ~= '0' and owed ~= swept then
-    own.owed = owed
+local own = {id = id, config = config, seen = now, due = 0, owed = '0'}
+local others, newest, inherited = {}, 0, nil
+local stored = redis.call('GET', KEYS[1]) or ''
+for name, digest, seen, due, owed in string.gmatch(stored, 'v1 (%w+) (%w*) (%d+) (%d+) (%w+)') do
+  local m = {id = name, config = digest, seen = tonumber(seen), due = tonumber(due), owed = owed}
+  if isOwn[name] then
+    if owed ~= '0' and owed ~= swept then own.owed = owed end
+    if name ~= id then inherited = math.min(inherited or now, m.seen) end -- it ended in an outage
+  else
+    others[#others + 1] = m
+    newest = math.max(newest, m.seen)
   end
 end
 if outage == 0 then outage = newest end
+if inherited then outage = math.min(outage or now, inherited) end
 
 local members, vanished = {}, nil
 for _, m in ipairs(others) do
@@ -34,13 +39,15 @@ for _, m in ipairs(others) do
   end
 end
 
-if action ~= 'renew' then own.due = now + grace end
-if action ~= 'leave' or own.owed ~= '0' or vanished then members[#members + 1] = own end
+-- The caller sweeps for all that have its namespaces. If it does not confirm that, it vanishes in its turn.
+own.owed = vanished or own.owed
+if action ~= 'renew' or own.owed ~= '0' then own.due = now + grace end
+if action ~= 'leave' or own.owed ~= '0' then members[#members + 1] = own end
 
 local lines = {}
 for i, m in ipairs(members) do
-  m.owed = vanished or m.owed
-  lines[i] = string.format('v1 %s %.0f %.0f %s', m.id, m.seen, m.due, m.owed)
+  if vanished and m.config ~= config then m.owed = vanished end
+  lines[i] = string.format('v1 %s %s %.0f %.0f %s', m.id, m.config, m.seen, m.due, m.owed)
 end
 if #lines == 0 then
   redis.call('DEL', KEYS[1])

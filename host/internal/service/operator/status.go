@@ -74,6 +74,9 @@ func (o *Operator) readiness(redisErr error, subscribed bool) admin.Readiness {
 	case backlogErr != nil:
 		reason = "invalidations are pending: " + l1.Trouble(backlogErr)
 	}
+	if redisErr != nil && backlogErr != nil {
+		reason += "; invalidations are pending"
+	}
 	unreadable, wrongKey := o.Catalog.Unreadable()
 	switch {
 	case wrongKey:
