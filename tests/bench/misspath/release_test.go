@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
@@ -87,11 +88,15 @@ func (b *releaseBench) compareMisses(t *testing.T, w misses) {
 	b.table.CompareCPU(t, w.name+": CPU time", w.target, start(b.ours), start(b.release))
 }
 
+// settleTime lets the background work of one build's read end before the other build is timed.
+const settleTime = 200 * time.Millisecond
+
 func (b *releaseBench) comparePlainScripts(t *testing.T) {
 	ours, release := startCocache(t, b.ours, tenants(plainScripts)), startCocache(t, b.release, tenants(plainScripts))
 	var starts []float64
 	for i := range plainScripts {
 		firstRead := func(s *harness.Server) float64 {
+			time.Sleep(settleTime)
 			return timeRead(t, s, "t"+strconv.Itoa(i), "k", strconv.Itoa(i)).Seconds()
 		}
 		starts = append(starts, firstRead(ours)/firstRead(release))
