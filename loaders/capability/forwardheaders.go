@@ -44,6 +44,11 @@ func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, erro
 		}
 		own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
 	}
+	for _, s := range f.watched.all() {
+		if s.tokens != nil && !slices.ContainsFunc(mask, s.equals) { // an origin may have kept an earlier token
+			own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
+		}
+	}
 	f.forwarded.Store(own)
 	return own, nil
 }

@@ -247,6 +247,27 @@ func TestForwardedRequestIsRepeatedWithANewToken(t *testing.T) {
 	})
 }
 
+func TestForwardMasksEarlierTokens(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		const echo = "token-1 token-2 token-3"
+		var body []byte
+		for range 3 {
+			w.change(func() { clear(w.valid) })
+			req := &http.Request{Method: http.MethodPost, Header: http.Header{}, ContentLength: int64(len(echo))}
+			req.Body = io.NopCloser(strings.NewReader(echo))
+			resp, err := w.f.Forward(w.Context(), req, "/")
+			if err != nil {
+				w.Fatal(err)
+			}
+			body, _ = io.ReadAll(resp.Body)
+		}
+		w.wantRequests(3)
+		if string(body) != "******* ******* *******" {
+			w.Errorf("got %q", body)
+		}
+	})
+}
+
 func TestTokenURLFollowsTheRules(t *testing.T) {
 	login, api := forbidden(t), forbidden(t)
 	for reason, change := range map[string]func(*FetchConfig){
