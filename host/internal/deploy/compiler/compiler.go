@@ -94,6 +94,9 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 	if err == nil {
 		err = cmd.Start()
 	}
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("start the compiler: %w: %w", loader.ErrHostResources, err)
 	}

@@ -2,6 +2,7 @@ package compiler
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"log"
@@ -58,6 +59,16 @@ func TestLimits(t *testing.T) {
 		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 4*uint64(len(job.Code)) {
 			t.Errorf("the parent allocated %d bytes for a module of %d", allocated, len(job.Code))
 		}
+	}
+}
+
+func TestCancellationBeforeTheStartKeepsItsCause(t *testing.T) {
+	cause := errors.New("the client has left")
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(cause)
+	err := Compile(ctx, worker, Job{Name: "loader.js"}, generous)
+	if !errors.Is(err, cause) || errors.Is(err, loader.ErrHostResources) {
+		t.Errorf("got %v, want %v", err, cause)
 	}
 }
 
