@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/dop251/goja"
@@ -14,6 +13,7 @@ import (
 	"github.com/dop251/goja/parser"
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 	"github.com/cocache/cocache/loaders/js/web"
@@ -175,7 +175,7 @@ func refuseImports(name string, source []byte, language api.Loader) (module bool
 // inline source map if that is usable.
 func transform(name string, source []byte, language api.Loader, module bool) (code string, mapping []byte, err error) {
 	code, mapping, err = lower(name, string(source), language, module)
-	if (err != nil || emptyMappings.Match(mapping)) && bytes.Contains(source, []byte("sourceMappingURL=")) {
+	if bytes.Contains(source, []byte("sourceMappingURL=")) && (err != nil || emptyMappings().Match(mapping)) {
 		return lower(name, string(source)+ignoreInputMap, language, module)
 	}
 	return code, mapping, err
@@ -238,6 +238,7 @@ func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
 		return nil, err
 	}
 	surrogates.RewriteLiterals(tree)
+	nameMissingImports(tree)
 	if err := fixNewTarget(tree); err != nil {
 		return nil, engineError(name, err)
 	}
@@ -249,7 +250,7 @@ func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
 }
 
 // patternError finds the cause in goja's message, which repeats the pattern three times.
-var patternError = regexp.MustCompile("^Invalid regular expression .*error parsing regexp: (.*?) in `.*")
+var patternError = lazy.Regexp("^Invalid regular expression .*error parsing regexp: (.*?) in `.*")
 
 // engineError is what only the engine finds wrong, such as a regular
 // expression that it does not know.
@@ -260,7 +261,7 @@ func engineError(name string, err error) error {
 		if p.Filename != "" && p.Filename != generatedName && path.Base(p.Filename) != path.Base(name) {
 			name = p.Filename // a source of a bundle
 		}
-		return &SyntaxError{File: name, Line: p.Line, Column: p.Column + 1, Message: loader.Clean(patternError.ReplaceAllString(compiler.Message, "invalid regular expression: $1"))}
+		return &SyntaxError{File: name, Line: p.Line, Column: p.Column + 1, Message: loader.Clean(patternError().ReplaceAllString(compiler.Message, "invalid regular expression: $1"))}
 	}
 	return fmt.Errorf("compile %s: %s", name, loader.Clean(err.Error()))
 }

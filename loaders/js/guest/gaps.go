@@ -5,15 +5,16 @@ package guest
 // a gap therefore gives no more results.
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"log/slog"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -30,15 +31,18 @@ const (
 
 var (
 	// Only comments and other directives may come first.
-	fallbackDirective = regexp.MustCompile(
+	fallbackDirective = lazy.Regexp(
 		`\A(?:[\s;\x{FEFF}]|(?://|#!).*\n|/\*(?:[^*]|\*+[^*/])*\*+/|["']use \w+["'])*?["'](use (?:no )?fallbacks)["']`)
-	packageDir = regexp.MustCompile(`.*node_modules/(?:@[^/]+/)?[^/]+/`)
-	scopeDir   = regexp.MustCompile(`.*node_modules/@[^/]+/`)
+	packageDir = lazy.Regexp(`.*node_modules/(?:@[^/]+/)?[^/]+/`)
+	scopeDir   = lazy.Regexp(`.*node_modules/@[^/]+/`)
 )
 
 // directiveOf returns useFallbacks, useNoFallbacks or the empty string.
 func directiveOf(source []byte) string {
-	if m := fallbackDirective.FindSubmatch(source); m != nil {
+	if !bytes.Contains(source, []byte("fallbacks")) {
+		return ""
+	}
+	if m := fallbackDirective().FindSubmatch(source); m != nil {
 		return string(m[1])
 	}
 	return ""
@@ -87,10 +91,24 @@ func (h webHost) NoteGap(member, message string) {
 	}
 	prober := h.topLevelCallers()[0]
 	if isLookup := message == "Intl."+member+" is not supported"; isLookup {
-		prober = cmp.Or(scopeDir.FindString(prober), prober) // FormatJS spreads a polyfill over several packages
-	} else if !packageDir.MatchString(prober) {
+		prober = cmp.Or(scopeDir().FindString(prober), prober) // FormatJS spreads a polyfill over several packages
+	} else if !packageDir().MatchString(prober) {
 		prober = ""
 	}
+	h.recordGap(member, prober, message)
+}
+
+// NoteRefusal is NoteGap for an error of Intl after which a library would return other text. Without a directive,
+// it still fails the call if an npm package has caused it.
+func (h webHost) NoteRefusal(member, message string) {
+	if h.script.Program.directive == "" && h.exports.load != nil && packageDir().MatchString(h.callers()[0]) {
+		h.recordGap(member, "", loader.Clean(message))
+		return
+	}
+	h.NoteGap(member, message)
+}
+
+func (h webHost) recordGap(member, prober, message string) {
 	if prober == "" {
 		h.retired.Store(true)
 	}
@@ -109,16 +127,20 @@ func (h webHost) NotePolyfill(member string) {
 	})
 }
 
-// topLevelCallers returns the package, or else the file, of the script's innermost frames. They are empty once the
-// top level has ended.
-func (r *run) topLevelCallers() (callers [2]string) {
+// topLevelCallers is like callers, but its results are empty once the top level has ended.
+func (r *run) topLevelCallers() [2]string {
 	if r.exports.load != nil {
-		return callers
+		return [2]string{}
 	}
+	return r.callers()
+}
+
+// callers returns the package, or else the file, of the script's innermost frames.
+func (r *run) callers() (callers [2]string) {
 	var all []string
 	for _, f := range r.rt.CaptureCallStack(maxGapFrames, nil) {
 		if file := f.Position().Filename; file != "" && !strings.HasSuffix(file, web.Source) {
-			all = append(all, cmp.Or(packageDir.FindString(file), file))
+			all = append(all, cmp.Or(packageDir().FindString(file), file))
 		}
 	}
 	copy(callers[:], all)

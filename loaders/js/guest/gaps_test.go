@@ -61,7 +61,7 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 		`Intl.DateTimeFormat("en", {dayPeriod: "long"})`:         "dayPeriod",
 		`Intl.DateTimeFormat("en", {fractionalSecondDigits: 1})`: "fractionalSecondDigits",
 		`"a".localeCompare("b", "en", {ignorePunctuation: 1})`:   "ignorePunctuation",
-		`new Intl.Locale("en").region`:                           "Intl.Locale",
+		`new Intl.Locale("en").getCalendars()`:                   "Intl.Locale",
 		`new Intl.PluralRules().selectRange(1, 2)`:               "selectRange",
 		`new Intl.PluralRules().select(2 ** 53)`:                 "MAX_SAFE_INTEGER",
 		`Intl.Collator(Array(101).fill("en"))`:                   "100 entries",
@@ -97,9 +97,9 @@ func TestGapsWithoutAnException(t *testing.T) {
 		{`(1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
 		{`Intl.Collator.supportedLocalesOf(["ja", "en"])`, `"ja"`, "en"},
 		{`Intl.Segmenter ? new Intl.Segmenter().segment("a") : "split"`, "Intl.Segmenter", "split"},
-		{`globalThis.never && (Intl.Locale = 1), "Locale" in Intl`, "Intl.Locale", "false"},
-		{`Intl.Locale ??= "late"`, "Intl.Locale", "late"},
-		{`Intl.Locale = Intl.Locale`, "Intl.Locale", "undefined"},
+		{`globalThis.never && (Intl.Segmenter = 1), "Segmenter" in Intl`, "Intl.Segmenter", "false"},
+		{`Intl.Segmenter ??= "late"`, "Intl.Segmenter", "late"},
+		{`Intl.Segmenter = Intl.Segmenter`, "Intl.Segmenter", "undefined"},
 		{`Intl.NumberFormat = class {}, (1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
 	} {
 		expectRefusal(t, strict+catching(c.expression), c.name)
@@ -130,16 +130,16 @@ func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
 
 func TestProbesAndPolyfillsAreNoGaps(t *testing.T) {
 	for expression, want := range map[string]string{
-		`typeof Intl.Segmenter === "function" && new Intl.Segmenter()`:      "[object Intl.Segmenter]",
-		`(1.5).toLocaleString(new Intl.Locale("DE"))`:                       "1,5",
-		`(1.5).toLocaleString(["tlh", "de", "cs"])`:                         "1,5",
-		`Intl.NumberFormat.supportedLocalesOf(["tlh", "cs"])`:               "cs",
-		`Intl.Locale ??= "own"`:                                             "own",
-		`Intl.Segmenter || (Intl["Segmenter"] = "own")`:                     "own",
-		`"Locale" in Intl || Object.assign(Intl, { Locale: "own" }).Locale`: "own",
-		`Intl.NumberFormat.prototype.formatRange = "own"`:                   "own",
+		`typeof Intl.Segmenter === "function" && new Intl.Segmenter()`:               "[object Intl.Segmenter]",
+		`(1.5).toLocaleString(new Intl.Locale("DE"))`:                                "1,5",
+		`(1.5).toLocaleString(["tlh", "de", "cs"])`:                                  "1,5",
+		`Intl.NumberFormat.supportedLocalesOf(["tlh", "cs"])`:                        "cs",
+		`Intl.Segmenter ??= "own"`:                                                   "own",
+		`Intl.Segmenter || (Intl["Segmenter"] = "own")`:                              "own",
+		`"Segmenter" in Intl || Object.assign(Intl, { Segmenter: "own" }).Segmenter`: "own",
+		`Intl.NumberFormat.prototype.formatRange = "own"`:                            "own",
 
-		`((intl) => intl.Locale ?? Object.defineProperty(intl, "Locale", { value: "own" }).Locale)(Intl)`: "own",
+		`((intl) => intl.Segmenter ?? Object.defineProperty(intl, "Segmenter", { value: "own" }).Segmenter)(Intl)`: "own",
 	} {
 		expectResult(t, strict+"const value = "+expression+";"+catching("value"), want)
 	}
@@ -190,7 +190,7 @@ func TestGapsInBundles(t *testing.T) {
 
 func TestScriptWithoutDirectiveIsWarnedOnce(t *testing.T) {
 	for directive, want := range map[string]int{"": 1, `"use fallbacks";`: 0} {
-		program, err := guest.Compile("a.js", []byte(directive+"const probe = Intl.Locale;"+catching("probe")))
+		program, err := guest.Compile("a.js", []byte(directive+"const probe = Intl.Segmenter;"+catching("probe")))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -201,8 +201,74 @@ func TestScriptWithoutDirectiveIsWarnedOnce(t *testing.T) {
 			}
 		}
 		log := strings.Join(host.lines, "\n")
-		if strings.Count(log, "Intl.Locale") != want || strings.Count(log, `"use no fallbacks"`) != want {
+		if strings.Count(log, "Intl.Segmenter") != want || strings.Count(log, `"use no fallbacks"`) != want {
 			t.Errorf("directive %q: log = %q, want %d warnings", directive, log, want)
+		}
+	}
+}
+
+// bundleWithLibrary bundles a script that can import the package "library".
+func bundleWithLibrary(t *testing.T, source, library string, minify bool) string {
+	t.Helper()
+	dir := t.TempDir()
+	files := fstest.MapFS{"a.js": {Data: []byte(source)}, "node_modules/library/index.js": {Data: []byte(library)}}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	script, _, err := guest.Bundle(filepath.Join(dir, "a.js"), "bundle.js", minify)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(script)
+}
+
+func TestPackageCannotHideARefusalWithoutDirective(t *testing.T) {
+	const (
+		czech  = `(1.5).toLocaleString("cs")`
+		inCall = `export { load } from "library"`
+		atTop  = `import { load as f } from "library"; const value = f(); export const load = () => value`
+	)
+	bundle := func(directive, source, expression string) string {
+		return strings.Replace(bundleWithLibrary(t, source, catching(expression), false), strict, directive, 1)
+	}
+	expectRefusal(t, bundle("", inCall, czech), `"cs"`)
+	expectRefusal(t, bundle("", inCall, `Intl.NumberFormat("en", {notation: "compact"})`), "compact")
+	expectResult(t, bundle(`"use fallbacks";`, inCall, czech), "caught")
+	expectResult(t, bundle("", atTop, czech), "caught")
+	expectResult(t, bundle("", catching(czech), "0"), "caught")
+	for _, tolerated := range []string{
+		`new Intl.Segmenter()`,
+		`new Intl.PluralRules("de-informal")`,
+		`new Intl.DateTimeFormat("en", {timeZone: "+05:30"})`,
+		`Intl.NumberFormat.supportedLocalesOf("cs")[0].length`,
+		`node("zlib").gzipSync("a")`,
+		`await crypto.subtle.digest("MD5", new Uint8Array(1))`,
+	} {
+		expectResult(t, bundle("", inCall, tolerated), "caught")
+	}
+}
+
+func TestLocaleUnderEveryDirective(t *testing.T) {
+	const polyfill = `Intl.Locale ??= class { getCalendars() { return "own" } };`
+	for _, directive := range []string{"", strict, `"use fallbacks";`} {
+		expectResult(t, directive+catching(`new Intl.Locale("he").getWeekInfo().weekend`), "5,6")
+		expectResult(t, directive+catching(`Object.getOwnPropertyDescriptor(Intl, "Locale").value.name`), "Locale")
+		expectResult(t, directive+catching(`Intl.Locale = "own", Intl.Locale`), "own")
+		expectResult(t, directive+polyfill+catching(`new Intl.Locale("he").getCalendars()`), "own")
+	}
+}
+
+func TestCallOfAbsentImportNamesIt(t *testing.T) {
+	const imports = `import { memoryUsage, cwd } from "node:process"; import { receiver } from "library";`
+	const library = `exports.receiver = function () { "use strict"; return typeof this }`
+	for _, minify := range []bool{false, true} {
+		bundle := func(expression string) string {
+			return bundleWithLibrary(t, imports+"\nexport const load = () => "+expression, library, minify)
+		}
+		expectResult(t, bundle(`[typeof memoryUsage, memoryUsage?.(), cwd(), receiver()].join()`), "undefined,,/,undefined")
+		got := resultOf(t, bundle("memoryUsage()"))
+		if !strings.Contains(got, "memoryUsage") || !strings.Contains(got, "a.js:2:") {
+			t.Errorf("got %q, want an error with the function's name and the call's position", got)
 		}
 	}
 }

@@ -1,8 +1,9 @@
 package guest
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // The compiler puts helpers into each module that take longer than a small
@@ -41,22 +42,28 @@ func withoutHelpers(code string) string {
 }
 
 // dynamicImport matches the start of what esbuild makes of an import() whose argument is computed.
-var dynamicImport = regexp.MustCompile(`(Promise\.resolve\(\)\.then\(\(\) => __toESM\d*\()(__)?require\d*\(`)
+var dynamicImport = lazy.Regexp(`(Promise\.resolve\(\)\.then\(\(\) => __toESM\d*\()(__)?require\d*\(`)
 
 // rejectDynamicImports makes such an import fail when it runs. Libraries use them to probe for a runtime's own modules.
 func rejectDynamicImports(code string) string {
-	return dynamicImport.ReplaceAllString(code,
+	if !strings.Contains(code, "__toESM") {
+		return code
+	}
+	return dynamicImport().ReplaceAllString(code,
 		`$1((name) => { throw new TypeError("import " + name + ": a loader is one file, and a computed import() cannot be bundled"); })(`)
 }
 
 // resumeAfterAwait matches the place where esbuild's async generator helper continues
 // after an await. The helper's variables get a number if the script uses their names.
-var resumeAfterAwait = regexp.MustCompile(` === "return" (\? k\d* : "next", (v\d*\[1\]) \? \{ done: )`)
+var resumeAfterAwait = lazy.Regexp(` === "return" (\? k\d* : "next", (v\d*\[1\]) \? \{ done: )`)
 
 // fixAsyncGenerators lets a finally block continue after an await when the consumer
 // stops early. esbuild repeats the return() there, which is right only inside yield*.
 func fixAsyncGenerators(code string) string {
-	return resumeAfterAwait.ReplaceAllString(code, ` === "return" && $2 $1`)
+	if !strings.Contains(code, ` === "return" `) {
+		return code
+	}
+	return resumeAfterAwait().ReplaceAllString(code, ` === "return" && $2 $1`)
 }
 
 // asyncGeneratorPrototypes declares the prototypes of async generator functions, of their generators
@@ -65,18 +72,21 @@ const asyncGeneratorPrototypes = `var __asyncGeneratorFunction = Object.create(F
 	`Object.create({ [Symbol.asyncIterator]() { return this; } }, { [Symbol.toStringTag]: { value: "AsyncGenerator" } }) } }); `
 
 var (
-	asyncGeneratorHelper = regexp.MustCompile(`(?s)var __asyncGenerator\d* = \(.*?, it\d* = \{`)
+	asyncGeneratorHelper = lazy.Regexp(`(?s)var __asyncGenerator\d* = \(.*?, it\d* = \{`)
 	// emptyAsyncGenerator matches `async function* () {}` where it is an argument, which is how libraries
 	// reach the prototypes.
-	emptyAsyncGenerator = regexp.MustCompile(`\(\s*function ?\w*\(\) \{\s+return __asyncGenerator\d*\(this, null, function\* \(\) \{\s+\}\);\s+\}\s*\)`)
+	emptyAsyncGenerator = lazy.Regexp(`\(\s*function ?\w*\(\) \{\s+return __asyncGenerator\d*\(this, null, function\* \(\) \{\s+\}\);\s+\}\s*\)`)
 )
 
 // addAsyncPrototypes keeps the numbers of all lines.
 func addAsyncPrototypes(code string) string {
-	at := asyncGeneratorHelper.FindStringIndex(code)
+	if !strings.Contains(code, "__asyncGenerator") {
+		return code
+	}
+	at := asyncGeneratorHelper().FindStringIndex(code)
 	if at == nil {
 		return code
 	}
-	rest := emptyAsyncGenerator.ReplaceAllString(code[at[1]:], "(Object.setPrototypeOf($0, __asyncGeneratorFunction))")
+	rest := emptyAsyncGenerator().ReplaceAllString(code[at[1]:], "(Object.setPrototypeOf($0, __asyncGeneratorFunction))")
 	return code[:at[0]] + asyncGeneratorPrototypes + code[at[0]:at[1]] + "__proto__: __asyncGeneratorFunction.prototype" + rest
 }

@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/evanw/esbuild/pkg/api"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // textFiles are imported as strings, as by Wrangler's default rules.
@@ -93,7 +94,7 @@ func IsJSX(name string) bool {
 
 const jsxSettings = `set "jsx": "react-jsx" and "jsxImportSource", such as "hono/jsx", in tsconfig.json or jsconfig.json`
 
-var undefinedReact = regexp.MustCompile(`^(.*\.[jt]sx:\d+:\d+): global React is not defined`)
+var undefinedReact = lazy.Regexp(`^(.*\.[jt]sx:\d+:\d+): global React is not defined`)
 
 // checkJSXRuntime rejects a bundle in which JSX calls React.createElement, the default, although its file does
 // not import React. dir is the directory of the entry point.
@@ -103,7 +104,7 @@ func checkJSXRuntime(script []byte, dir string) error {
 	}
 	warnings, _ := UndefinedGlobals("bundle.js", script) // Compile reports a syntax error
 	for _, warning := range warnings {
-		if match := undefinedReact.FindStringSubmatch(warning); match != nil {
+		if match := undefinedReact().FindStringSubmatch(warning); match != nil {
 			return fmt.Errorf("%s: JSX has no runtime; import React, or %s", filepath.Join(dir, match[1]), jsxSettings)
 		}
 	}

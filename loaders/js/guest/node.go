@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/token"
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 	"github.com/cocache/cocache/loaders/js/web"
 )
 
@@ -44,6 +47,29 @@ func resolveNodeModule(b api.PluginBuild, a api.OnResolveArgs) (api.OnResolveRes
 		return api.OnResolveResult{}, fmt.Errorf("import %.100q: cocache does not provide this module of Node", a.Path)
 	}
 	return api.OnResolveResult{Path: name, Namespace: nodeNamespace, SideEffects: api.SideEffectsFalse}, nil
+}
+
+// nameMissingImports makes the call of an absent export fail with its name. esbuild writes the call as
+// (0, module.name)(), whose error has no name. It becomes (module.name ?? module.name())().
+func nameMissingImports(tree *ast.Program) {
+	if code := tree.File.Source(); !strings.Contains(code, web.NodeRequire) || !strings.Contains(code, "(0, ") {
+		return
+	}
+	syntaxtree.Inspect(tree.Body, func(node any) bool {
+		call, ok := node.(*ast.CallExpression)
+		if !ok {
+			return true
+		}
+		if callee, ok := call.Callee.(*ast.SequenceExpression); ok && len(callee.Sequence) == 2 {
+			if member, ok := callee.Sequence[1].(*ast.DotExpression); ok {
+				if _, isVariable := member.Left.(*ast.Identifier); isVariable {
+					failing := &ast.CallExpression{Callee: member, LeftParenthesis: call.LeftParenthesis}
+					callee.Sequence[1] = &ast.BinaryExpression{Operator: token.COALESCE, Left: member, Right: failing}
+				}
+			}
+		}
+		return true
+	})
 }
 
 // importError explains why a script cannot import a module at run time.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/go-sourcemap/sourcemap"
 
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/web"
 )
 
@@ -21,7 +21,7 @@ const generatedName = "%generated/" + web.Source
 // ignoreInputMap, appended to a script, overrides the script's own source map.
 const ignoreInputMap = "\n//# sourceMappingURL=none"
 
-var emptyMappings = regexp.MustCompile(`"mappings": ";*"`)
+var emptyMappings = lazy.Regexp(`"mappings": ";*"`)
 
 // parseSourceMap prepares esbuild's source map of the script called name for goja.
 func parseSourceMap(name string, data []byte) (*sourcemap.Consumer, error) {

@@ -3,21 +3,21 @@ package guest
 import (
 	"context"
 	"errors"
-	"regexp"
 	"strings"
 
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/js/encode"
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )
 
 var (
-	notCode = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
+	notCode = lazy.Regexp(`[^A-Za-z0-9_.-]+`)
 	// position matches "at function (file:1:2(3))" or "at file:1:2(3)". File names may contain parentheses.
-	position = regexp.MustCompile(`(?m)^\tat (?:(.*? )\((.*:\d+:\d+)\(\d+\)\)|(.*:\d+:\d+)\(\d+\))$`)
+	position = lazy.Regexp(`(?m)^\tat (?:(.*? )\((.*:\d+:\d+)\(\d+\)\)|(.*:\d+:\d+)\(\d+\))$`)
 )
 
 const (
@@ -154,7 +154,7 @@ func errorText(o *goja.Object) string {
 
 // place is the first one of the script's own in a stack.
 func place(stack string) string {
-	for _, m := range position.FindAllStringSubmatch(stack, 16) {
+	for _, m := range position().FindAllStringSubmatch(stack, 16) {
 		if frame := m[1] + m[2] + m[3]; !strings.Contains(frame, web.Source+":") {
 			return frame
 		}
@@ -169,7 +169,7 @@ func stackOf(v goja.Value) string {
 		return ""
 	}
 	var frames []string
-	for _, m := range position.FindAllStringSubmatch(textMember(o, "stack"), maxFrames) {
+	for _, m := range position().FindAllStringSubmatch(textMember(o, "stack"), maxFrames) {
 		frame := m[3]
 		if frame == "" {
 			frame = m[1] + "(" + m[2] + ")"
@@ -203,6 +203,6 @@ func codeOf(v goja.Value) string {
 	if !ok {
 		return ""
 	}
-	code := notCode.ReplaceAllString(textMember(o, "code"), "")
+	code := notCode().ReplaceAllString(textMember(o, "code"), "")
 	return code[:min(len(code), maxCode)]
 }

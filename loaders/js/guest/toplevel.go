@@ -1,17 +1,18 @@
 package guest
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/evanw/esbuild/pkg/api"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // exportList matches the statement in which esbuild collects a module's exports.
 // It is the last one, with one export per line.
-var exportList = regexp.MustCompile(`\nexport \{\n((?:  .+\n)+)\};\n$`)
+var exportList = lazy.Regexp(`\nexport \{\n((?:  .+\n)+)\};\n$`)
 
 // plainMember has the plain functions of a module with top-level await, among its exports.
 const plainMember = "cocache:plain"
@@ -30,7 +31,7 @@ func transformAsync(source string, options api.TransformOptions) api.TransformRe
 	options.Banner = `(async function (exports, module) {"use strict"; module.exports = await (async () => {`
 	result := api.Transform(source, options)
 	code, members := string(result.Code), []string{strconv.Quote(plainMember) + ": {" + plainFunctions + "}"}
-	if m := exportList.FindStringSubmatch(code); m != nil {
+	if m := exportList().FindStringSubmatch(code); m != nil {
 		code = strings.TrimSuffix(code, m[0])
 		for line := range strings.Lines(m[1]) {
 			local, exported, renamed := strings.Cut(strings.Trim(line, " ,\n"), " as ")

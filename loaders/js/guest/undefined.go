@@ -31,7 +31,7 @@ var alternatives = map[string]string{
 	"window":         "; use globalThis",
 }
 
-// missingMember returns the name of an expression such as `Intl.Locale`, which is then treated
+// missingMember returns the name of an expression such as `Intl.Segmenter`, which is then treated
 // like a global variable.
 func missingMember(node any) string {
 	if dot, ok := node.(*ast.DotExpression); ok {

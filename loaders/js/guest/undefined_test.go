@@ -35,12 +35,12 @@ func TestUndefinedGlobals(t *testing.T) {
 
 func TestMissingMembers(t *testing.T) {
 	for source, want := range map[string]string{
-		"new Intl.Segmenter()":                              "a.js:1:5: Intl.Segmenter is not supported",
-		`Object.assign(Intl, { Locale: 1 }); Intl.Locale()`: "",
-		"new Intl.Collator()":                               "",
-		"Intl.Locale && new Intl.Locale()":                  "",
-		"Intl.Locale = class {}; new Intl.Locale()":         "",
-		"const has = typeof Intl.Locale; new Intl.Locale()": "",
+		"new Intl.Segmenter()": "a.js:1:5: Intl.Segmenter is not supported",
+		`Object.assign(Intl, { Segmenter: 1 }); Intl.Segmenter()`: "",
+		"new Intl.Collator()":                                     "",
+		"Intl.Segmenter && new Intl.Segmenter()":                  "",
+		"Intl.Segmenter = class {}; new Intl.Segmenter()":         "",
+		"const has = typeof Intl.Segmenter; new Intl.Segmenter()": "",
 	} {
 		if got, err := UndefinedGlobals("a.js", []byte(source)); err != nil || strings.Join(got, "\n") != want {
 			t.Errorf("%s: got %q, %v; want %q", source, got, err, want)

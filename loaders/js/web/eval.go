@@ -2,19 +2,19 @@ package web
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf16"
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 )
 
 // compilers matches the ways to reach eval or a function constructor. The
 // property constructor counts only where the script calls it or passes it on.
-var compilers = regexp.MustCompile(`^(\Weval\b|\WFunction\b|.\.constructor[(),;])`)
+var compilers = lazy.Regexp(`^(\Weval\b|\WFunction\b|.\.constructor[(),;])`)
 
 func mayCompileCode(script string) bool {
 	script = " " + script
@@ -25,7 +25,7 @@ func mayCompileCode(script string) bool {
 			if next < 0 {
 				break
 			}
-			if compilers.MatchString(script[at+next:]) {
+			if compilers().MatchString(script[at+next:]) {
 				return true
 			}
 			at += next + 1

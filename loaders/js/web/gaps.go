@@ -12,6 +12,7 @@ import (
 // package lacks. member is the member of Intl that has the gap, or is empty.
 type gapHost interface {
 	NoteGap(member, message string)
+	NoteRefusal(member, message string)
 	NotePolyfill(member string)
 	AllowsFallbacks() bool
 }
@@ -19,9 +20,10 @@ type gapHost interface {
 // ignoredGaps is the gapHost of a runtime that has no calls.
 type ignoredGaps struct{}
 
-func (ignoredGaps) NoteGap(_, _ string)   {}
-func (ignoredGaps) NotePolyfill(string)   {}
-func (ignoredGaps) AllowsFallbacks() bool { return true }
+func (ignoredGaps) NoteGap(_, _ string)     {}
+func (ignoredGaps) NoteRefusal(_, _ string) {}
+func (ignoredGaps) NotePolyfill(string)     {}
+func (ignoredGaps) AllowsFallbacks() bool   { return true }
 
 func (r *Realm) gaps() gapHost {
 	if host, ok := r.host.(gapHost); ok {
@@ -40,7 +42,11 @@ func PolyfilledMembers(script string) (names []string) {
 	if !strings.Contains(script, "Intl") {
 		return nil
 	}
-	member := "(" + strings.Join(intl.Missing, "|") + `|[A-Z]\w+Format)`
+	replaceable := strings.Join(intl.Missing, "|") + `|[A-Z]\w+Format`
+	if strings.Contains(script, "getCalendars") { // a polyfill without it has no more than the built-in class
+		replaceable += "|Locale"
+	}
+	member := "(" + replaceable + ")"
 	for _, pattern := range []string{
 		`Intl(?:\.|\[")` + member + `["\]\s]*(?:\?\?|\|\|)?=[^=]`, // Intl.Locale ??= …
 		`Intl,\s*[{"]\s*` + member,                                // Object.assign(Intl, { Locale })

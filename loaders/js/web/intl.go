@@ -47,6 +47,22 @@ func intlNatives(realm *Realm) members {
 		r.throwIntl(err)
 		return tag
 	}
+	// x/text rejects unregistered subtags, as in "de-informal". Only formatting with them has to fail.
+	canonical := func(name string) string {
+		if tag, err := intl.ParseLocale(name); err == nil {
+			return tag.String()
+		}
+		l, err := intl.NewLocale(name)
+		r.throwIntl(err)
+		return l.String()
+	}
+	byName := func(test func(language.Tag) bool) func(string) bool {
+		return func(name string) bool {
+			tag, err := language.Parse(name)
+			base, _, _ := tag.Raw()
+			return (err == nil || base != language.Base{}) && test(tag)
+		}
+	}
 	return members{
 		"dateTimeFormat":     of("DateTimeFormat").newDateTimeFormat,
 		"numberFormat":       of("NumberFormat").newNumberFormat,
@@ -60,14 +76,25 @@ func intlNatives(realm *Realm) members {
 		"noteGap":            r.gaps().NoteGap,
 		"notePolyfill":       r.gaps().NotePolyfill,
 		"refuse":             func(member, message string) { of(member).refuse(message) },
-		"inICU":              func(locale string) bool { return intl.InICU(parse(locale)) },
-		"canonical":          func(locale string) string { return parse(locale).String() },
-		"canFormat":          func(locale string) bool { return intl.CanFormat(parse(locale)) },
-		"canCollate":         func(locale string) bool { return intl.CanCollate(parse(locale)) },
-		"canPluralize":       func(locale string) bool { return intl.CanPluralize(parse(locale)) },
+		"inICU":              byName(intl.InICU),
+		"canonical":          canonical,
+		"canFormat":          byName(intl.CanFormat),
+		"canCollate":         byName(intl.CanCollate),
+		"canPluralize":       byName(intl.CanPluralize),
 		"upper":              func(text, locale string) string { return cases.Upper(parse(locale)).String(text) },
 		"lower":              func(text, locale string) string { return cases.Lower(parse(locale)).String(text) },
 	}
+}
+
+func localeNatives(realm *Realm) members {
+	r := &intlRealm{realm, "Locale"}
+	return members{"describe": func(tag string, replacements goja.Value) *goja.Object {
+		l, err := intl.NewLocale(tag)
+		r.throwIntl(err)
+		l, err = l.With(r.intlOptions(replacements))
+		r.throwIntl(err)
+		return r.orderedObject(l.Describe())
+	}}
 }
 
 func (r *intlRealm) newDateTimeFormat(locales string, options goja.Value, defaults string) *goja.Object {
@@ -206,7 +233,12 @@ func (r *intlRealm) throwIntl(err error) {
 		if !strings.HasPrefix(err.Error(), "Intl.") {
 			err = fmt.Errorf("%s: %w", "Intl."+r.member, err)
 		}
-		r.gaps().NoteGap(r.member, err.Error())
+		// Libraries can recover from these: i18next retries plurals with the bare language, and date-fns parses offsets.
+		if r.member == "PluralRules" || strings.Contains(err.Error(), "option timeZone;") {
+			r.gaps().NoteGap(r.member, err.Error())
+		} else {
+			r.gaps().NoteRefusal(r.member, err.Error())
+		}
 	}
 	if _, ok := errors.AsType[intl.TypeError](err); ok {
 		panic(r.newError("TypeError", "%v", err))

@@ -80,6 +80,7 @@ func standardParts() []part {
 
 		// Internationalization.
 		{name: "intl", globals: []string{"Intl"}, natives: intlNatives},
+		{name: "intl-locale", natives: localeNatives},
 		{name: "locale", natives: dateNatives, triggers: []string{"toLocale", "localeCompare"}},
 		{name: "utc", globals: utcGlobals(), natives: utcNatives},
 

@@ -2,7 +2,6 @@ package web
 
 import (
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/dlclark/regexp2/v2"
 	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // allowDeepBacktracking lifts regexp2's limit on the backtracking stack. goja
@@ -22,11 +23,11 @@ var allowDeepBacktracking = sync.OnceFunc(func() {
 })
 
 // newFlags matches a string literal that could be flags including d or v.
-var newFlags = regexp.MustCompile("[\"'`}][gimsuy]{0,6}[dv][dgimsuvy]{0,6}[\"'`$]")
+var newFlags = lazy.Regexp("[\"'`}][gimsuy]{0,6}[dv][dgimsuvy]{0,6}[\"'`$]")
 
 func mayUseNewFlags(script string) bool {
 	for range occurrences(script, "RegExp") {
-		return newFlags.MatchString(script)
+		return newFlags().MatchString(script)
 	}
 	return false
 }
@@ -98,14 +99,14 @@ func (r *Realm) newSubject(v goja.Value, unicode bool) subject {
 }
 
 // lastMatchMember matches what follows RegExp in a read of RegExp.$1 or one of its relatives.
-var lastMatchMember = regexp.MustCompile(
+var lastMatchMember = lazy.Regexp(
 	`^(\??\.|\[["'])(\$[1-9_&+'\x60]|input|lastMatch|lastParen|leftContext|rightContext)([^\w$]|$)`)
 
 func mayReadLastMatch(script string) bool {
 	for before, after := range occurrences(script, "RegExp") {
 		isAssigned := strings.HasSuffix(before, "} = ") || strings.HasSuffix(before, "}=")
 		isDestructured := isAssigned && !strings.HasPrefix(after, ".") && !strings.HasPrefix(after, "(")
-		if isDestructured || lastMatchMember.MatchString(after) {
+		if isDestructured || lastMatchMember().MatchString(after) {
 			return true
 		}
 	}

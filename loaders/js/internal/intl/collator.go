@@ -2,7 +2,6 @@ package intl
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,8 @@ import (
 
 	"golang.org/x/text/collate"
 	"golang.org/x/text/language"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // strengths are the language tag extensions that select each sensitivity.
@@ -99,7 +100,7 @@ func uppercasePositions(s string) (key []int) {
 	return key
 }
 
-var digitRun = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[0-9]+`) })
+var digitRun = lazy.Regexp(`[0-9]+`)
 
 // prefixLengths puts its length before each number, so that numbers sort by value.
 // collate.Numeric is not used because it misorders zeros that are followed by text.

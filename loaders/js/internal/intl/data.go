@@ -55,10 +55,20 @@ type phraseData struct {
 	}
 }
 
+// subtagData holds the tables of Locale. An array has a language, a script and a region.
+type subtagData struct {
+	Languages  map[string][3]string // the replacements of deprecated languages
+	Regions    map[string][]string  // the successors of deprecated regions, with the default first
+	Likely     map[string][3]string // by incomplete tag
+	Weeks      map[string]string    // by region: a digit for the first day, then those of the weekend; Monday is 1
+	Directions map[string]string    // by script
+}
+
 var (
-	phrases = lazyFile[map[string]*phraseData]("phrases")
-	index   = lazyFile[indexData]("index")
-	locales = sync.OnceValue(func() map[string]func() *localeData {
+	subtagTables = lazyFile[subtagData]("subtags")
+	phrases      = lazyFile[map[string]*phraseData]("phrases")
+	index        = lazyFile[indexData]("index")
+	locales      = sync.OnceValue(func() map[string]func() *localeData {
 		all := map[string]func() *localeData{}
 		for _, name := range index().Locales {
 			all[name] = lazyFile[localeData](name)

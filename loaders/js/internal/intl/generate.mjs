@@ -1,4 +1,5 @@
 // Writes data/*.json.gz by recording the patterns and names that Node's ICU produces.
+// It needs the current Node.js of the tests.
 // To support another locale with Latin digits and the Gregorian calendar, add it below.
 import { readFileSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -180,6 +181,52 @@ function recordPhrases(locale) {
   return { lists, relativeTimes };
 }
 
+/** @param {number} length @returns {string[]} */
+const allWords = (length, alphabet = "abcdefghijklmnopqrstuvwxyz") =>
+  (length ? allWords(length - 1, alphabet).flatMap((word) => [...alphabet].map((letter) => word + letter)) : [""]);
+
+/** ICU does not list its subtags, so this tries them all, which takes a few minutes. */
+function recordSubtags() {
+  /** @typedef {{getWeekInfo(): {firstDay: number, weekend: number[]}, getTextInfo(): {direction: string}}} Info */
+  const parse = (/** @type {string} */ tag) => /** @type {Intl.Locale & Info} */ (new Intl.Locale(tag));
+  const split = (/** @type {Intl.Locale} */ { language, script = "", region = "" }) => [language, script, region];
+  const isCanonical = (/** @type {string} */ tag) => `${parse(tag)}` === tag;
+  const allLanguages = [...allWords(2), ...allWords(3)];
+  const allRegions = [...allWords(2).map((word) => word.toUpperCase()), ...allWords(3, "0123456789")];
+  const languages = allLanguages.filter((language) => isCanonical(language) && parse(language).maximize().script);
+  const regionNames = new Intl.DisplayNames("en", { type: "region", fallback: "none" });
+  const regions = allRegions.filter((region) => region !== "ZZ" && isCanonical(`und-${region}`) && regionNames.of(region));
+  const scriptNames = new Intl.DisplayNames("en", { type: "script", fallback: "none" });
+  const scripts = allWords(4).map((word) => word[0].toUpperCase() + word.slice(1))
+    .filter((script) => script !== "Zzzz" && scriptNames.of(script));
+
+  /** @type {Record<string, string[]>} only the entries that do not follow from more general ones */
+  const likely = {};
+  /** @param {string} language */
+  function recordLikely(language, script = "", region = "") {
+    const tag = [language, script, region].filter(Boolean).join("-");
+    const general = likely[`${language}-${script}`] ?? likely[`${language}-${region}`] ?? likely[language] ?? [];
+    const full = parse(tag).maximize();
+    if (`${full}` !== `${general[0]}-${script || general[1]}-${region || general[2]}`) likely[tag] = split(full);
+  }
+  for (const language of languages) {
+    recordLikely(language);
+    for (const script of scripts) recordLikely(language, script);
+    for (const region of regions) recordLikely(language, "", region);
+  }
+  for (const script of scripts) for (const region of regions) recordLikely("und", script, region);
+
+  const speakers = new Map(Object.entries(likely).filter(([tag]) => !parse(tag).region).map(([tag, full]) => [full[2], tag]));
+  return {
+    likely,
+    languages: Object.fromEntries(allLanguages.filter((tag) => !isCanonical(tag)).map((tag) => [tag, split(parse(tag))])),
+    regions: Object.fromEntries(allRegions.filter((region) => !isCanonical(`und-${region}`)).map((region) =>
+      [region, [...new Set(["und", ...speakers.values()].map((tag) => parse(`${tag}-${region}`).region))]])),
+    weeks: table({ region: regions }, ({ region }) => Object.values(parse(`und-${region}`).getWeekInfo()).flat().join("")),
+    directions: table({ script: scripts }, ({ script }) => parse(`und-${script}`).getTextInfo().direction),
+  };
+}
+
 /** @param {string} name @param {object} data */
 const write = (name, data) => writeFileSync(`data/${name}.json.gz`, gzipSync(JSON.stringify(data), { level: 9 }));
 
@@ -189,5 +236,6 @@ write("index", {
   currencyDigits: Object.fromEntries(Intl.supportedValuesOf("currency").map((currency) =>
     [currency, new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits])),
 });
+write("subtags", recordSubtags());
 write("phrases", Object.fromEntries(locales.map((locale) => [locale, recordPhrases(locale)])));
 for (const locale of locales) write(locale, { ...recordDates(locale), ...recordZones(locale), ...recordNumbers(locale) });

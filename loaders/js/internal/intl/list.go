@@ -1,20 +1,15 @@
 package intl
 
 import (
-	"regexp"
-	"sync"
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // In Spanish, "y" becomes "e" before the sound i, and "o" becomes "u" before the sound o.
 // Like ICU, these patterns judge the sound by the spelling.
 var (
-	soundsLikeI = lazyRegexp(`^(?i:i|hi($|[^ae]))`)
-	soundsLikeO = lazyRegexp(`^(?i:h?o|8|11($| ))`)
+	soundsLikeI = lazy.Regexp(`^(?i:i|hi($|[^ae]))`)
+	soundsLikeO = lazy.Regexp(`^(?i:h?o|8|11($| ))`)
 )
-
-func lazyRegexp(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
 
 // listSeparators are the texts between the elements of a list. Pair is for lists of two.
 type listSeparators struct{ Pair, Start, Middle, End string }

@@ -41,7 +41,11 @@ func ParseLocale(name string) (language.Tag, error) {
 			return language.Und, Unsupported(fmt.Errorf("unsupported locale %q: %w", name, err))
 		}
 	}
-	return language.Und, fmt.Errorf("invalid locale %.100q; use a BCP 47 language tag such as %q", name, defaultLocale)
+	return language.Und, invalidLocale(name)
+}
+
+func invalidLocale(name string) error {
+	return fmt.Errorf("invalid locale %.100q; use a BCP 47 language tag such as %q", name, defaultLocale)
 }
 
 // CanFormat reports whether dates and numbers can be formatted for a locale.

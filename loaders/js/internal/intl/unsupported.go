@@ -4,10 +4,12 @@ import (
 	"strings"
 
 	"golang.org/x/text/language"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 // Missing lists the members of Intl that this package does not implement.
-var Missing = []string{"DisplayNames", "DurationFormat", "Locale", "Segmenter", "supportedValuesOf"}
+var Missing = []string{"DisplayNames", "DurationFormat", "Segmenter", "supportedValuesOf"}
 
 // ICU formats the languages that have plural rules, with these exceptions.
 const (
@@ -32,7 +34,7 @@ type UnsupportedError struct{ error }
 func Unsupported(err error) error { return UnsupportedError{err} }
 
 // validOption matches name=value for the values that Node.js accepts and this package may refuse.
-var validOption = lazyRegexp(`^(style=unit|currencyDisplay=name|currencySign=accounting|usage=search|` +
+var validOption = lazy.Regexp(`^(style=unit|currencyDisplay=name|currencySign=accounting|usage=search|` +
 	`notation=(compact|scientific|engineering)|roundingMode=(ceil|floor|expand|trunc|half(Ceil|Floor|Trunc|Even))|` +
 	`roundingIncrement=([125]0{0,3}|250{0,2})|roundingPriority=(more|less)Precision|trailingZeroDisplay=stripIfInteger|` +
 	`useGrouping=false|caseFirst=(upper|lower)|timeZoneName=(short|long)Generic|dayPeriod=(narrow|short|long)|` +

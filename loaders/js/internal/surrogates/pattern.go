@@ -19,13 +19,14 @@ package surrogates
 import (
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2/syntax"
+
+	"github.com/cocache/cocache/loaders/js/internal/lazy"
 )
 
 const (
@@ -42,12 +43,12 @@ const (
 	marker = "(?#original:"
 )
 
-var escapedSurrogate = regexp.MustCompile(`\\u(\{0*)?[dD][89a-fA-F]`)
+var escapedSurrogate = lazy.Regexp(`\\u(\{0*)?[dD][89a-fA-F]`)
 
 // MayOccur is a quick test of a pattern, or of code that contains patterns. If it returns
 // false, nothing needs rewriting. A lone surrogate must appear in the text as U+FFFD.
 func MayOccur(text string) bool {
-	if strings.Contains(text, `\u`) && escapedSurrogate.MatchString(text) {
+	if strings.Contains(text, `\u`) && escapedSurrogate().MatchString(text) {
 		return true
 	}
 	return strings.ContainsFunc(text, func(c rune) bool { return c >= utf8.RuneError })

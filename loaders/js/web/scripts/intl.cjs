@@ -1,4 +1,4 @@
-// Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat.
+// Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat. Locale has its own file.
 //
 // What is missing looks present and refuses when it is used, because many packages test for more than they use.
 // It is absent for a script that has a polyfill for it, or that lacks the directive "use no fallbacks".
@@ -159,23 +159,14 @@ const namespace = {
 /** @param {string} member @param {string} path */
 const refusal = (member, path = member) => () => native.refuse(member, `Intl.${path} is not supported`);
 
-/** @type {Record<string, string | undefined>} the methods and getters that refuse, by constructor */
+/** @type {Record<string, string | undefined>} the methods that refuse, by constructor */
 const refused = {
-  DateTimeFormat: "formatRange() formatRangeToParts()",
-  NumberFormat: "formatRange() formatRangeToParts()",
-  DisplayNames: "of() resolvedOptions()",
-  DurationFormat: "format() formatToParts() resolvedOptions()",
-  Segmenter: "segment() resolvedOptions()",
-  Locale: "maximize() minimize() getCalendars() getCollations() getHourCycles() getNumberingSystems() getTextInfo() " +
-    "getTimeZones() getWeekInfo() baseName calendar caseFirst collation firstDayOfWeek hourCycle language " +
-    "numberingSystem numeric region script variants",
+  DateTimeFormat: "formatRange formatRangeToParts",
+  NumberFormat: "formatRange formatRangeToParts",
+  DisplayNames: "of resolvedOptions",
+  DurationFormat: "format formatToParts resolvedOptions",
+  Segmenter: "segment resolvedOptions",
 };
-
-/** @param {unknown} tag @param {unknown} options */
-function locale(tag, options) {
-  const [name] = getCanonicalLocales([tag]);
-  return { toString: options === undefined ? () => name : refusal("Locale", "Locale with options") };
-}
 
 /** @param {unknown} locales @param {unknown} options */
 function displayNames(locales, options) {
@@ -186,19 +177,36 @@ function displayNames(locales, options) {
 /** @param {string} member */
 function standIn(member) {
   if (member === "DisplayNames") return service(member, displayNames, null, []);
-  if (member === "Locale") return service(member, locale, null, ["toString"]);
   return refused[member] ? service(member, getCanonicalLocales, null, []) : refusal(member);
 }
 
 const missing = native.missing.split(" ");
 for (const member of missing.filter(looksComplete)) Reflect.set(namespace, member, standIn(member));
 for (const member of Object.keys(refused).filter((name) => name in namespace && !native.allowsFallbacks)) {
-  for (const entry of refused[member]?.split(" ") ?? []) {
-    const [name] = entry.split("(");
-    const refuse = refusal(member, `${member}.prototype.${name}`);
-    const property = name === entry ? { get: refuse } : { value: refuse, writable: true };
-    Object.defineProperty(Reflect.get(namespace, member).prototype, name, { ...property, configurable: true });
+  addRefusals(member, refused[member]);
+}
+
+/** @param {string} member */
+function addRefusals(member, methods = "") {
+  for (const name of methods.split(" ")) {
+    const value = refusal(member, `${member}.prototype.${name}`);
+    Object.defineProperty(Reflect.get(namespace, member).prototype, name, { value, writable: true, configurable: true });
   }
+}
+
+// A polyfill of Locale has the methods that refuse here, but may install itself only if the class is absent.
+let isLocalePending = !native.isPolyfilled("Locale");
+if (isLocalePending) Reflect.set(namespace, "Locale", undefined);
+else missing.push("Locale");
+
+/** Loads Locale when a script first touches it. @param {string | symbol} name */
+function provide(name) {
+  if (name === "Locale" && isLocalePending) {
+    isLocalePending = false;
+    Reflect.set(namespace, name, require("./intl-locale.cjs").Locale);
+    addRefusals(name, "getCalendars getCollations getHourCycles getNumberingSystems getTimeZones");
+  }
+  return name;
 }
 
 /** @param {string | symbol} name */
@@ -210,9 +218,12 @@ function noteLookup(name) {
 }
 
 const observed = new Proxy(namespace, {
-  get: (target, name) => Reflect.get(target, noteLookup(name)),
+  get: (target, name) => Reflect.get(target, noteLookup(provide(name))),
+  getOwnPropertyDescriptor: (target, name) => Reflect.getOwnPropertyDescriptor(target, provide(name)),
+  deleteProperty: (target, name) => Reflect.deleteProperty(target, provide(name)),
   has: (target, name) => noteLookup(name) in target,
   defineProperty(target, name, property) {
+    provide(name);
     const replacement = property.get ?? property.value;
     if (name && replacement && replacement !== Reflect.get(target, name)) native.notePolyfill(String(name));
     return Reflect.defineProperty(target, name, property);

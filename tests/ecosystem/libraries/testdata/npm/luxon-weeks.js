@@ -1,13 +1,14 @@
 //case:ci
 //case:key /en-US
 //case:key /de
-//case:refused Intl.Locale.prototype.getWeekInfo is not supported
+//case:key /ar-EG
+//case:key /hi
 
 import { DateTime } from "luxon"
 
 export default {
   fetch(request) {
     const time = DateTime.fromISO("2024-03-05T09:07:09Z", { locale: new URL(request.url).pathname.slice(1) })
-    return Response.json([time.startOf("week", { useLocaleWeeks: true }), time.localWeekday])
+    return Response.json([time.startOf("week", { useLocaleWeeks: true }), time.localWeekday, time.plus({ days: 3 }).isWeekend])
   },
 }
