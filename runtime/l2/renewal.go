@@ -17,8 +17,8 @@ const (
 	minRenewedAge = time.Second
 	// renewalBatch is how many keys are checked together. Other commands wait in Redis for a whole batch.
 	renewalBatch = 64
-	// maxRenewalPause is the longest wait between two batches.
-	maxRenewalPause = 10 * time.Millisecond
+	// maxRenewalPause is the longest time from one batch to the next.
+	maxRenewalPause = 20 * time.Millisecond
 )
 
 type renewal struct {
@@ -63,39 +63,54 @@ func (t *Tier) scheduleRenewal(e segments.Entry) {
 	}
 }
 
-// renewExpiring is one pass. It spreads its batches over at most half of the interval.
+// renewExpiring is one pass. Entries that were loaded together are due together, and checking them in a burst
+// would delay requests. The pass therefore counts them first, and spreads them over most of the interval.
 func (t *Tier) renewExpiring() (rest time.Duration) {
 	r := t.renewal.Load()
 	if r == nil {
 		return 0
 	}
-	batches := t.entries.Stats().Entries/renewalBatch + 1
-	pause := min(r.interval/2/time.Duration(batches), maxRenewalPause)
-	var keys []string
-	now := t.Now()
-	collect := func(e segments.Entry) bool {
-		switch left := Instant(e.Until.Load()).Sub(now); {
-		case !e.IsUsed() || !isRenewable(e) || left <= 0:
-		case left <= 2*r.interval:
-			e.TakeUse()
-			keys = append(keys, e.Key())
-		default:
-			t.renewer.scheduleOnce(r.interval)
-		}
-		return true
+	began, due := t.Now(), 0
+	for range t.walkDue(r, began, func(segments.Entry) { due++ }) {
 	}
-	for range t.walk(t.renewer, collect) {
+	if due == 0 {
+		return 0
+	}
+	spread := r.interval / 4 * 3
+	pause := min(spread/time.Duration(due/renewalBatch+1), maxRenewalPause)
+
+	var keys []string
+	collect := func(e segments.Entry) {
+		e.TakeUse()
+		keys = append(keys, e.Key())
+	}
+	next := t.Now()
+	for range t.walkDue(r, began, collect) {
 		for ; len(keys) >= renewalBatch; keys = keys[renewalBatch:] {
 			if r.check(keys[:renewalBatch]) != nil {
 				t.renewer.scheduleOnce(r.interval)
 				return 0
 			}
-			time.Sleep(pause)
-			now = t.Now()
+			next = min(next.Add(pause), began.Add(spread))
+			time.Sleep(next.Sub(t.Now()))
 		}
 	}
 	if len(keys) > 0 {
 		_ = r.check(keys) // they are read again when they have expired
 	}
 	return 0
+}
+
+// walkDue is a walk that visits the entries which are due in a pass. It schedules another pass for the later ones.
+func (t *Tier) walkDue(r *renewal, began Instant, visit func(segments.Entry)) func(yield func() bool) {
+	return t.walk(t.renewer, func(e segments.Entry) bool {
+		switch left := Instant(e.Until.Load()).Sub(began); {
+		case !e.IsUsed() || !isRenewable(e) || left <= 0:
+		case left <= 2*r.interval:
+			visit(e)
+		default:
+			t.renewer.scheduleOnce(r.interval)
+		}
+		return true
+	})
 }
