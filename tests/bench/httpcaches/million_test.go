@@ -23,6 +23,8 @@ var (
 
 const (
 	steadyRate = 8000 // requests per second
+	// lightRate leaves idle time on two cores, which steadyRate and its load generator can fill.
+	lightRate = 4000
 	// settlingPhases pass local.max-age, so that every copy has been renewed or read again when the next is measured.
 	settlingPhases = 4
 	missPercent    = 5
@@ -85,10 +87,13 @@ func (s *suite) millionPages(t *testing.T) {
 		return harness.Paced{Connections: connections, Rate: steadyRate, Duration: *phase, Header: harness.BrowserHeader, Next: next}
 	}
 	hits, mixed := requests(*manyPages, 0), requests(*manyPages, missPercent)
+	light := mixed
+	light.Rate = lightRate
 
 	varnish := startLargeVarnish(t, o)
 	loadPages(t, site, varnish, *manyPages)
 	peerHits, peerMixed := runSteadily(t, hits, varnish), runSteadily(t, mixed, varnish)
+	peerLight := runSteadily(t, light, varnish)
 
 	ours, redisProcess := harness.StartRoute(t, s.binary, redis.Addr, o, nil), &harness.Server{PID: redis.PID()}
 	site.Verify(t, ours, 0)
@@ -99,6 +104,7 @@ func (s *suite) millionPages(t *testing.T) {
 		hits.Run(t, ours)
 	}
 	ownHits, ownMixed := runCocacheSteadily(t, hits, ours, redisProcess), runCocacheSteadily(t, mixed, ours, redisProcess)
+	ownLight := runCocacheSteadily(t, light, ours, redisProcess)
 	ours.Suspend(t) // it would go on renewing
 	control := runSteadily(t, requests(1, 0), harness.StartNginx(t, o, "", "keepalive_requests 100000000;"))
 
@@ -110,6 +116,7 @@ func (s *suite) millionPages(t *testing.T) {
 	s.table.Target(name+": cocache's peak memory", fmt.Sprintf("%.2f × Varnish", memory), "≤ 0.85 ×", memory <= 0.85)
 	s.table.Target(name+": cocache's reads from memory", fmt.Sprintf("%.1f %%", 100*ownHits.fromMemory), "≥ 90 %", ownHits.fromMemory >= 0.9)
 	s.compareLatency(fmt.Sprintf("%s with %d %% misses", name, missPercent), ownMixed, peerMixed)
+	s.compareLatency(fmt.Sprintf("The same at %s/s", withSeparators(lightRate)), ownLight, peerLight)
 }
 
 func (s *suite) compareLatency(name string, own cocacheResult, peer steadyResult) {

@@ -36,8 +36,12 @@ type Latencies []time.Duration
 // Quantile returns the latency below which the given share of requests stayed.
 func (l Latencies) Quantile(share float64) time.Duration { return l[int(share*float64(len(l)-1))] }
 
+// notPolled is a descriptor that ppoll skips.
+const notPolled = -1
+
 // pacedConn has at most one request in progress.
 type pacedConn struct {
+	fd       int
 	due      time.Time
 	path     string
 	body     string
@@ -45,7 +49,8 @@ type pacedConn struct {
 }
 
 // Run checks that each response is a 200 with the right body. It uses one thread
-// and ppoll, because Go's timers are only exact to a millisecond.
+// and ppoll, because Go's timers are only exact to a millisecond. It polls only the connections that
+// await a response: the server may share the cores, and polling all would take a tenth of two.
 func (p Paced) Run(t *testing.T, s *Server) Latencies {
 	t.Helper()
 	runtime.LockOSThread()
@@ -58,8 +63,10 @@ func (p Paced) Run(t *testing.T, s *Server) Latencies {
 	fds, conns := make([]unix.PollFd, p.Connections), make([]pacedConn, p.Connections)
 	var idle []int
 	for i := range fds {
-		fds[i], idle = unix.PollFd{Fd: dial(t, s.Address), Events: unix.POLLIN}, append(idle, i)
-		defer func() { _ = unix.Close(int(fds[i].Fd)) }()
+		conns[i].fd = dial(t, s.Address)
+		fds[i] = unix.PollFd{Fd: notPolled, Events: unix.POLLIN}
+		idle = append(idle, i)
+		defer func() { _ = unix.Close(conns[i].fd) }()
 	}
 
 	total, buffer, start := int(p.Rate*p.Duration.Seconds()), make([]byte, 64<<10), time.Now()
@@ -67,11 +74,14 @@ func (p Paced) Run(t *testing.T, s *Server) Latencies {
 	latencies := make(Latencies, 0, total)
 	for sent := 0; len(latencies) < total; {
 		for ; sent < total && len(idle) > 0 && time.Until(due(sent)) <= 0; sent, idle = sent+1, idle[1:] {
-			path, body := p.Next()
-			conns[idle[0]] = pacedConn{due(sent), path, body, conns[idle[0]].received}
-			request = fmt.Appendf(request[:0], "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", path, s.Address, header.Bytes())
-			_, err := unix.Write(int(fds[idle[0]].Fd), request)
-			Check(t, err)
+			c := &conns[idle[0]]
+			c.path, c.body = p.Next()
+			c.due = due(sent)
+			fds[idle[0]].Fd = int32(c.fd)
+			request = fmt.Appendf(request[:0], "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", c.path, s.Address, header.Bytes())
+			if _, err := unix.Write(c.fd, request); err != nil {
+				t.Fatal(err)
+			}
 		}
 		wait := time.Second
 		if sent < total && len(idle) > 0 {
@@ -100,6 +110,7 @@ func (p Paced) Run(t *testing.T, s *Server) Latencies {
 				t.Fatalf("unexpected response:\n%s", c.received)
 			}
 			latencies, idle, c.received = append(latencies, time.Since(c.due)), append(idle, i), c.received[:0]
+			fds[i].Fd = notPolled
 			if p.Observe != nil {
 				p.Observe(c.path, latencies[len(latencies)-1])
 			}
@@ -110,11 +121,11 @@ func (p Paced) Run(t *testing.T, s *Server) Latencies {
 }
 
 // dial returns a connected socket that Go's poller does not watch.
-func dial(t *testing.T, address string) int32 {
+func dial(t *testing.T, address string) int {
 	to, err := net.ResolveTCPAddr("tcp4", address)
 	Check(t, err)
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	Check(t, err)
 	Check(t, unix.Connect(fd, &unix.SockaddrInet4{Port: to.Port, Addr: [4]byte(to.IP.To4())}))
-	return int32(fd)
+	return fd
 }
