@@ -6,17 +6,18 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/cocache/cocache/internal/lazy"
 )
 
-var regionPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,62}$`)
+var regionPattern = lazy.Regexp(`^[a-z0-9][a-z0-9_-]{0,62}$`)
 
 // CheckRegion reports whether name is valid for a region.
 func CheckRegion(name string) error {
-	if !regionPattern.MatchString(name) {
+	if !regionPattern().MatchString(name) {
 		return errors.New("a region's name must be 1 to 63 lowercase letters, digits, underscores or hyphens, and start with a letter or digit")
 	}
 	return nil

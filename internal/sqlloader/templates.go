@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/cocache/cocache/internal/keytemplate"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -145,9 +145,9 @@ func (t *templates) rulesRespell(key string, r row) (respelled bool) {
 const maxPadding = 4096
 
 // padding matches the spaces at the end of a key, or before a separator in it.
-var padding = regexp.MustCompile(` +($|[^ \pL\pN])`)
+var padding = lazy.Regexp(` +($|[^ \pL\pN])`)
 
-func unpadded(key string) string { return padding.ReplaceAllString(key, "$1") }
+func unpadded(key string) string { return padding().ReplaceAllString(key, "$1") }
 
 func sameNumber(a, b string) bool {
 	x, errA := strconv.ParseFloat(a, 64)

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/placeholder"
 )
 
@@ -31,10 +32,10 @@ const (
 
 var (
 	// anyEscape matches those of URLs, JSON and HTML. A loader decodes some of them before it follows a link.
-	anyEscape = lazyRegexp(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\x[[:xdigit:]]{2}|&#?\w+;`)
-	lastWord  = lazyRegexp(`([\w.-]{1,24})[^\w.-]*$`)
+	anyEscape = lazy.Regexp(`%(25)*[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\x[[:xdigit:]]{2}|&#?\w+;`)
+	lastWord  = lazy.Regexp(`([\w.-]{1,24})[^\w.-]*$`)
 	// maskInURL matches asterisks, or a placeholder or its remains, which a URL library may have encoded.
-	maskInURL = lazyRegexp(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
+	maskInURL = lazy.Regexp(`(?i)(\*|%2A){6,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
 )
 
 // echoPlace is where an origin has repeated a secret.

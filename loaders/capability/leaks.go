@@ -19,6 +19,7 @@ import (
 
 	"github.com/cocache/cocache/internal/escapes"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/placeholder"
 	"github.com/cocache/cocache/loaders/internal/contentcoding"
 	"github.com/cocache/cocache/loaders/redact"
@@ -195,14 +196,14 @@ func (s secret) locate(text []byte, found func(start, end int)) {
 	find(text, s.encodings(), found)
 }
 
-var plainWord = lazyRegexp(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
+var plainWord = lazy.Regexp(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
 
 // isWord reports whether the secret can be part of other words, as the password "elastic" is of "elasticsearch".
 func (s secret) isWord() bool {
 	return len(s.core()) < minMaskLength || plainWord().MatchString(s.core())
 }
 
-var endsWithEscape = lazyRegexp(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
+var endsWithEscape = lazy.Regexp(`(%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt])$`)
 
 // standsAlone reports whether text[start:end] is not a part of a longer word. In a binary format, a string's
 // neighbors can look like letters. Protocol Buffers, MessagePack and CBOR have its length in the low bits before it.

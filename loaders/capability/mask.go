@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"unicode/utf8"
 )
 
@@ -17,11 +16,6 @@ const minMaskLength = 6
 // secretMask lists secrets that were sent, the longest first. Origins routinely repeat
 // them in Location and Link headers, where the guest must see the placeholder.
 type secretMask []secret
-
-// lazyRegexp compiles a pattern at its first use, because every JavaScript worker initializes this package.
-func lazyRegexp(pattern string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-}
 
 // echoPattern matches value with any of its characters percent-encoded, also
 // repeatedly. Its two groups capture the context that is not part of value.

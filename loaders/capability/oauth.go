@@ -16,7 +16,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +23,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -223,7 +223,7 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 }
 
 // oauthErrorCode has the form of the registered codes, such as invalid_client.
-var oauthErrorCode = regexp.MustCompile(`^[a-z_]{1,40}$`)
+var oauthErrorCode = lazy.Regexp(`^[a-z_]{1,40}$`)
 
 // explain logs a failure, and returns it for the loads. Readers get their errors, so only the log has the
 // server's description. Neither has the rest of the response, which may hold a token.
@@ -234,7 +234,7 @@ func (t *tokenSource) explain(err error) error {
 	description := ""
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		answer := fmt.Sprint(refused.Response.StatusCode)
-		if oauthErrorCode.MatchString(refused.ErrorCode) {
+		if oauthErrorCode().MatchString(refused.ErrorCode) {
 			answer += " " + refused.ErrorCode
 		}
 		if refused.ErrorDescription != "" {

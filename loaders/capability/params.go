@@ -10,16 +10,17 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/placeholder"
 )
 
-var formStart = regexp.MustCompile(`^[\w.%\[\]-]+=`)
+var formStart = lazy.Regexp(`^[\w.%\[\]-]+=`)
 
 // placeholderStart matches the start of a placeholder in any percent-encoding.
 var placeholderStart = sync.OnceValue(func() *regexp.Regexp { return echoPattern("{{secret") })
 
 // asterisks matches the mask of a secret, or the empty braces that stand for one, in any percent-encoding.
-var asterisks = lazyRegexp(`(?i)(\*|%(25)*2A){6}|(\{|%(25)*7B)(\}|%(25)*7D)`)
+var asterisks = lazy.Regexp(`(?i)(\*|%(25)*2A){6}|(\{|%(25)*7B)(\}|%(25)*7D)`)
 
 type (
 	untrustedKey struct{}
@@ -119,7 +120,7 @@ func (h *hop) hasFormBody() bool {
 	case "application/x-www-form-urlencoded":
 		return true
 	case "", "text/plain":
-		return formStart.Match(h.body[:min(len(h.body), 256)])
+		return formStart().Match(h.body[:min(len(h.body), 256)])
 	}
 	return false
 }

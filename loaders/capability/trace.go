@@ -4,8 +4,9 @@ import (
 	"context"
 	"maps"
 	"net/http"
-	"regexp"
 	"strings"
+
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 
 // traceparent is the header of W3C Trace Context: version, trace, parent, flags.
 // A version that is not known yet may have more behind.
-var traceparent = regexp.MustCompile(`^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$`)
+var traceparent = lazy.Regexp(`^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$`)
 
 // Place is where a load stands in a trace.
 type Place struct {
@@ -37,7 +38,7 @@ type placeKey struct{}
 // WithTrace keeps the place for the requests that a load makes. One whose Parent is no
 // such header is as none, and so is a State of its own that cannot be passed on.
 func WithTrace(ctx context.Context, p Place) context.Context {
-	m := traceparent.FindStringSubmatch(p.Parent)
+	m := traceparent().FindStringSubmatch(p.Parent)
 	if m == nil || m[1] == "ff" || m[1] == "00" && m[5] != "" || allZero(m[2]) || allZero(m[3]) {
 		return ctx
 	}

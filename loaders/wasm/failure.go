@@ -71,7 +71,7 @@ func trapStack(report string) string {
 	for line := range strings.SplitSeq(trace, "\n") {
 		if name := functionName(strings.TrimSpace(line)); name != "" && !strings.HasPrefix(line, "\t\t") {
 			line = "at " + name
-			inPanic = panicFrame.MatchString(name)
+			inPanic = panicFrame().MatchString(name)
 		}
 		if !inPanic {
 			frames = append(frames, line)

@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... examples/api internal/buffers internal/caller internal/cause internal/cgroup internal/dryrun internal/escapes internal/httpfield internal/invalidation internal/keytemplate internal/keytext internal/machinecode internal/memshare internal/moduledir internal/pgconnect internal/rawsocket internal/redislua internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
+	"sdk/... examples/api internal/buffers internal/caller internal/cause internal/cgroup internal/dryrun internal/escapes internal/httpfield internal/invalidation internal/keytemplate internal/keytext internal/lazy internal/machinecode internal/memshare internal/moduledir internal/pgconnect internal/rawsocket internal/redislua internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
 		"runtime/members runtime/notice runtime/stack " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
 	"internal/outbound internal/placeholder runtime/stamp",

@@ -1,30 +1,31 @@
 package document
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 var (
-	keyPattern = regexp.MustCompile(`([\w-]+)["']?\s*:\s*`)
+	keyPattern = lazy.Regexp(`([\w-]+)["']?\s*:\s*`)
 	// reference is a value that names where a secret is and holds none.
-	reference = regexp.MustCompile(`^["']?\$\{(\w+|file:[^}]*)\}["']?\s*(,|\}|$|#)`)
+	reference = lazy.Regexp(`^["']?\$\{(\w+|file:[^}]*)\}["']?\s*(,|\}|$|#)`)
 	// placeholder is {{secret:NAME}} without its opening braces.
-	placeholder = regexp.MustCompile(`^secret:[\w.-]+\}\}`)
-	secretish   = regexp.MustCompile(`(?i)secret|pas+w|^(require)?pass$|pwd|token|credential|^value$|^sha256$`)
+	placeholder = lazy.Regexp(`^secret:[\w.-]+\}\}`)
+	secretish   = lazy.Regexp(`(?i)secret|pas+w|^(require)?pass$|pwd|token|credential|^value$|^sha256$`)
 	// harmless are tokens with fields of their own, and digests: what stands where a
 	// digest should may be the token.
-	harmless = regexp.MustCompile(`^(tokens["']?\s*:\s*\{|sha256["']?\s*:[\s\["',]*(sha256:)?[0-9a-fA-F]+["',\s]*((sha256:)?[0-9a-fA-F]+["',\s]*)*([]}#]|$|[\w-]+["']?\s*:))`)
+	harmless = lazy.Regexp(`^(tokens["']?\s*:\s*\{|sha256["']?\s*:[\s\["',]*(sha256:)?[0-9a-fA-F]+["',\s]*((sha256:)?[0-9a-fA-F]+["',\s]*)*([]}#]|$|[\w-]+["']?\s*:))`)
 )
 
 // Secretive reports whether a setting of this name is likely to be a secret.
-func Secretive(name string) bool { return settingPattern.MatchString(name) }
+func Secretive(name string) bool { return settingPattern().MatchString(name) }
 
-var settingPattern = regexp.MustCompile(`(?i)secret|pas+w|pwd|credential|(api|access|auth|private)[_.-]?(key|token)|^token$`)
+var settingPattern = lazy.Regexp(`(?i)secret|pas+w|pwd|credential|(api|access|auth|private)[_.-]?(key|token)|^token$`)
 
 // misplacedPassword matches a password in redis.conf syntax, without a colon, or under auth.
-var misplacedPassword = regexp.MustCompile(`(?i)((?:^|[{,])\s*(?:(?:password|requirepass)\s+|auth:\s+))[^\s:{#].*`)
+var misplacedPassword = lazy.Regexp(`(?i)((?:^|[{,])\s*(?:(?:password|requirepass)\s+|auth:\s+))[^\s:{#].*`)
 
 // publicKeys returns the keys that sound like secrets, but hold none in the section of a path.
 func publicKeys(path string) []string {
@@ -41,16 +42,16 @@ func publicKeys(path string) []string {
 // all that follows it. It works on the text, since a line with a secret may
 // be one that YAML cannot read. The values of the public keys are shown.
 func mask(line string, public ...string) string {
-	line = misplacedPassword.ReplaceAllString(line, "$1(secret)")
-	for _, m := range keyPattern.FindAllStringSubmatchIndex(line, -1) {
+	line = misplacedPassword().ReplaceAllString(line, "$1(secret)")
+	for _, m := range keyPattern().FindAllStringSubmatchIndex(line, -1) {
 		key, value := line[m[2]:m[3]], line[m[1]:]
-		if slices.Contains(public, key) || !secretish.MatchString(key) && !misspelt(key, "password") {
+		if slices.Contains(public, key) || !secretish().MatchString(key) && !misspelt(key, "password") {
 			continue
 		}
-		if strings.HasSuffix(line[:m[2]], "{{") && placeholder.MatchString(line[m[2]:]) {
+		if strings.HasSuffix(line[:m[2]], "{{") && placeholder().MatchString(line[m[2]:]) {
 			continue
 		}
-		if value != "" && !reference.MatchString(value) && !harmless.MatchString(line[m[2]:]) {
+		if value != "" && !reference().MatchString(value) && !harmless().MatchString(line[m[2]:]) {
 			return line[:m[1]] + "(secret)"
 		}
 	}
@@ -81,7 +82,7 @@ func secretLines(lines []string) []bool {
 }
 
 func holdsSecrets(line string) bool {
-	for _, m := range keyPattern.FindAllStringSubmatch(line, -1) {
+	for _, m := range keyPattern().FindAllStringSubmatch(line, -1) {
 		if misspelt(m[1], "secrets") || misspelt(m[1], "password") || m[1] == "sha256" {
 			return true
 		}

@@ -1,10 +1,11 @@
 package document
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/goccy/go-yaml/token"
+
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // quotes is for a first character that means something in YAML.
@@ -25,7 +26,7 @@ var syntax = []struct{ found, means string }{
 const noField = "expected name: value, with a space after the colon"
 
 // unquotedTemplate matches a plain value with a {parameter}, in a flow mapping or a flow list.
-var unquotedTemplate = regexp.MustCompile(`(?:[{,]\s*(?:path|key|tag|tags|invalidates|prefix):\s+|(?:tags|invalidates):\s+\[(?:[^]]*,)?\s*)[^\s"'{},$[]+\{[\w.$-]+\}`)
+var unquotedTemplate = lazy.Regexp(`(?:[{,]\s*(?:path|key|tag|tags|invalidates|prefix):\s+|(?:tags|invalidates):\s+\[(?:[^]]*,)?\s*)[^\s"'{},$[]+\{[\w.$-]+\}`)
 
 // libraryFault rewords an error of the library.
 func libraryFault(at *token.Token, message string) syntaxFault {
@@ -52,7 +53,7 @@ func (c converter) likelyCause(at Position, message string) (Position, string) {
 			return Position{c.file, i + 1, 1}, "this is a Markdown code fence; remove this line and the other end of the fence"
 		}
 	}
-	if at.Line <= len(c.file.lines) && unquotedTemplate.MatchString(c.file.lines[at.Line-1]) {
+	if at.Line <= len(c.file.lines) && unquotedTemplate().MatchString(c.file.lines[at.Line-1]) {
 		return at, `a string that contains braces must be quoted inside { } or [ ], as in "…{id}"`
 	}
 	if strings.HasPrefix(message, invalidYAML) && at.Line <= len(c.file.lines) && strings.Contains(c.file.lines[at.Line-1], "${") {

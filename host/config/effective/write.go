@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // column is where the places stand, unless a value is longer.
@@ -56,7 +56,7 @@ func (v Value) writeRecord(b *strings.Builder, indent string) {
 }
 
 // lines is a text that can stand as it is, line by line.
-var lines = regexp.MustCompile(`^[^\s\p{C}][^\p{C}]*(\n([^\p{C}]|\t)*)*\S\n?$`)
+var lines = lazy.Regexp(`^[^\s\p{C}][^\p{C}]*(\n([^\p{C}]|\t)*)*\S\n?$`)
 
 // scalar is the value behind its key, and the lines below it.
 func (v Value) scalar() (string, []string) {
@@ -71,7 +71,7 @@ func (v Value) scalar() (string, []string) {
 		return "{}", nil
 	case v.Text == secret:
 		return secret, nil
-	case v.is.Kind.Name == field.Script.Name && strings.Contains(v.Text, "\n") && lines.MatchString(v.Text):
+	case v.is.Kind.Name == field.Script.Name && strings.Contains(v.Text, "\n") && lines().MatchString(v.Text):
 		text, whole := strings.CutSuffix(v.Text, "\n")
 		if whole {
 			return "|", strings.Split(text, "\n")

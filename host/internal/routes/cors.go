@@ -3,10 +3,10 @@ package routes
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // CORS lists the web pages that may use a route from another origin. The zero CORS is off.
@@ -30,14 +30,14 @@ func (c CORS) AllowedOrigin(origin string) string {
 }
 
 // originSyntax is the form in which browsers send an origin.
-var originSyntax = regexp.MustCompile(`^[a-z][a-z0-9+.-]*://([a-z0-9_.-]+|\[[0-9a-f:]+\])(:[1-9][0-9]{0,4})?$`)
+var originSyntax = lazy.Regexp(`^[a-z][a-z0-9+.-]*://([a-z0-9_.-]+|\[[0-9a-f:]+\])(:[1-9][0-9]{0,4})?$`)
 
 func (c CORS) check() error {
 	for _, origin := range c.Origins {
 		switch {
 		case origin == "*" && c.Credentials:
 			return errors.New(`"*" cannot be combined with credentials, which would let every site act for your users; list the origins`)
-		case origin != "*" && (origin != httpfield.NormalOrigin(origin) || !originSyntax.MatchString(origin)):
+		case origin != "*" && (origin != httpfield.NormalOrigin(origin) || !originSyntax().MatchString(origin)):
 			return fmt.Errorf("%q is not an origin as browsers send it; use for example https://app.example.com, "+
 				"in lower case and without a default port, a wildcard or a path", origin)
 		}

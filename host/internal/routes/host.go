@@ -3,8 +3,9 @@ package routes
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strings"
+
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // NormalizeHost returns a Host header as routes name it: in lower case, without a port or a final dot.
@@ -17,12 +18,12 @@ func NormalizeHost(host string) string {
 
 const maxHostBytes = 253
 
-var hostSyntax = regexp.MustCompile(`^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$`)
+var hostSyntax = lazy.Regexp(`^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*$`)
 
 // parseHost returns the normal form of a route's host.
 func parseHost(text string) (string, error) {
 	host := strings.ToLower(strings.TrimSuffix(text, "."))
-	if text == "" || len(host) <= maxHostBytes && hostSyntax.MatchString(host) {
+	if text == "" || len(host) <= maxHostBytes && hostSyntax().MatchString(host) {
 		return host, nil
 	}
 	if ip, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil && ip.Is6() {

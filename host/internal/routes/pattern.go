@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/urlnorm"
 )
 
@@ -30,14 +30,14 @@ type segment struct {
 // pattern is a parsed path. Only its last segment can be a remainder.
 type pattern []segment
 
-var parameterSyntax = regexp.MustCompile(`^\{([A-Za-z_][A-Za-z0-9_-]*)(\.\.\.)?\}$`)
+var parameterSyntax = lazy.Regexp(`^\{([A-Za-z_][A-Za-z0-9_-]*)(\.\.\.)?\}$`)
 
 // suffixSyntax matches a path whose last segment is a * and a suffix.
-var suffixSyntax = regexp.MustCompile(`^(|/|/.*/)\*([^/*{}?#]+)$`)
+var suffixSyntax = lazy.Regexp(`^(|/|/.*/)\*([^/*{}?#]+)$`)
 
 // parsePattern reads a path. Without parameters it is a prefix, unless whole is set.
 func parsePattern(path string, whole bool) (pattern, error) {
-	if m := suffixSyntax.FindStringSubmatch(path); m != nil {
+	if m := suffixSyntax().FindStringSubmatch(path); m != nil {
 		return parseSuffixPattern(cmp.Or(m[1], "/"), m[2])
 	}
 	switch {
@@ -95,7 +95,7 @@ func parseSuffixPattern(directory, suffix string) (pattern, error) {
 func (p pattern) suffix() string { return p[len(p)-1].suffix }
 
 func parseSegment(text string) (segment, error) {
-	switch m := parameterSyntax.FindStringSubmatch(text); {
+	switch m := parameterSyntax().FindStringSubmatch(text); {
 	case m != nil && m[2] != "":
 		return segment{kind: remainder, text: m[1]}, nil
 	case m != nil:

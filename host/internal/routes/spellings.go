@@ -5,21 +5,22 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/urlnorm"
 )
 
 var (
-	integerSpelling = regexp.MustCompile(`^\s*(?:\+|(-))?0*(\d+)(?:\.0*)?\s*$`)
-	uuidSpelling    = regexp.MustCompile(`(?i)^\{?([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{12})\}?$`)
+	integerSpelling = lazy.Regexp(`^\s*(?:\+|(-))?0*(\d+)(?:\.0*)?\s*$`)
+	uuidSpelling    = lazy.Regexp(`(?i)^\{?([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{12})\}?$`)
 )
 
 // plainID decodes a parameter, and spells an integer or a UUID as a database prints it.
 func plainID(text string) string {
 	text = urlnorm.Unescape(text)
-	if m := integerSpelling.FindStringSubmatch(text); m != nil {
+	if m := integerSpelling().FindStringSubmatch(text); m != nil {
 		return m[1] + m[2]
 	}
-	if m := uuidSpelling.FindStringSubmatch(text); m != nil {
+	if m := uuidSpelling().FindStringSubmatch(text); m != nil {
 		return strings.ToLower(strings.Join(m[1:], "-"))
 	}
 	return text

@@ -3,7 +3,6 @@ package tenants
 import (
 	"context"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,11 +15,12 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 const maxSecretBytes = 16 << 10
 
-var secretName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,64}$`)
+var secretName = lazy.Regexp(`^[A-Za-z0-9_.-]{1,64}$`)
 
 // IssueToken adds a token, which body describes as a TokenRequest in JSON or YAML.
 func (m *Manager) IssueToken(ctx context.Context, c Caller, name string, body []byte) (IssuedToken, *problem.Problem) {
@@ -120,7 +120,7 @@ func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, 
 		}
 	}
 	switch {
-	case !secretName.MatchString(secret):
+	case !secretName().MatchString(secret):
 		return problem.InvalidRequest("invalid secret name; use 1 to 64 letters, digits, underscores, dots or hyphens")
 	case len(value) > maxSecretBytes:
 		return problem.TooLarge("request-too-large", "the size of a secret", maxSecretBytes)

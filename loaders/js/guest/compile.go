@@ -13,7 +13,7 @@ import (
 	"github.com/dop251/goja/parser"
 	"github.com/evanw/esbuild/pkg/api"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 	"github.com/cocache/cocache/loaders/js/web"

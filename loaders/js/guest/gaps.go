@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )

@@ -3,7 +3,7 @@ package guest
 import (
 	"strings"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // The compiler puts helpers into each module that take longer than a small

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-sourcemap/sourcemap"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/web"
 )
 

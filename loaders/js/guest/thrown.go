@@ -7,8 +7,8 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/encode"
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/evanw/esbuild/pkg/api"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // exportList matches the statement in which esbuild collects a module's exports.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dop251/goja"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/dlclark/regexp2/v2"
 	"github.com/dop251/goja"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // allowDeepBacktracking lifts regexp2's limit on the backtracking stack. goja

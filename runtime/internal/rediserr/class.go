@@ -5,9 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"regexp"
 	"strings"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/runtime/internal/redisconn"
 	"github.com/redis/rueidis"
 )
@@ -107,10 +107,10 @@ func Classify(err error) Class {
 
 // scriptLocation matches what Redis 6 puts before the error of a command in a script. Only some of
 // these errors start with a hyphen.
-var scriptLocation = regexp.MustCompile(`^(Error running script.*?)?(@user_script: ?\d+: )+-?`)
+var scriptLocation = lazy.Regexp(`^(Error running script.*?)?(@user_script: ?\d+: )+-?`)
 
 func classifyReply(text string) Class {
-	text = scriptLocation.ReplaceAllString(text, "")
+	text = scriptLocation().ReplaceAllString(text, "")
 	for prefix, class := range replies {
 		if strings.HasPrefix(text, prefix) {
 			class.Replied = true
@@ -164,13 +164,13 @@ func Describe(err error) string {
 }
 
 // leadingWords matches the plain words that an error reply starts with.
-var leadingWords = regexp.MustCompile(`^([A-Za-z'\x60]{1,24} ){0,15}[A-Za-z'\x60]{1,24}[,.:]?( |$)`)
+var leadingWords = lazy.Regexp(`^([A-Za-z'\x60]{1,24} ){0,15}[A-Za-z'\x60]{1,24}[,.:]?( |$)`)
 
 func describeReply(text string) string {
 	if reason := classifyReply(text).reason; reason != "" {
 		return reason
 	}
-	if words := strings.TrimRight(leadingWords.FindString(text), ",.: "); words != "" {
+	if words := strings.TrimRight(leadingWords().FindString(text), ",.: "); words != "" {
 		return "Redis rejected a command: " + words
 	}
 	return "Redis rejected a command"

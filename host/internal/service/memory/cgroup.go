@@ -7,13 +7,14 @@ import (
 	"math"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // Limit is the memory that the cgroups allow this process. The zero Limit is none.
@@ -76,9 +77,9 @@ func readBytes(root fs.FS, dir, name string) int64 {
 func cgroupDirs(root fs.FS) iter.Seq2[string, bool] {
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // other systems have neither file
 	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo")
-	group, mount := v1Group.FindSubmatch(groups), v1Mount
+	group, mount := v1Group().FindSubmatch(groups), v1Mount()
 	if group == nil {
-		group, mount = v2Group.FindSubmatch(groups), v2Mount
+		group, mount = v2Group().FindSubmatch(groups), v2Mount()
 	}
 	return func(yield func(string, bool) bool) {
 		if group == nil || slices.Contains(strings.Split(string(group[1]), "/"), "..") { // outside of the namespace
@@ -101,10 +102,10 @@ func cgroupDirs(root fs.FS) iter.Seq2[string, bool] {
 // These find the process's memory cgroup in /proc/self/cgroup, and the root and the mount point of each of its
 // mounts in /proc/self/mountinfo.
 var (
-	v1Group = regexp.MustCompile(`(?m)^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$`)
-	v2Group = regexp.MustCompile(`(?m)^0::(.*)$`)
-	v1Mount = regexp.MustCompile(`(?m)^\S+ \S+ \S+ (\S+) (\S+) .*- cgroup .*\bmemory\b`)
-	v2Mount = regexp.MustCompile(`(?m)^\S+ \S+ \S+ (\S+) (\S+) .*- cgroup2 `)
+	v1Group = lazy.Regexp(`(?m)^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$`)
+	v2Group = lazy.Regexp(`(?m)^0::(.*)$`)
+	v1Mount = lazy.Regexp(`(?m)^\S+ \S+ \S+ (\S+) (\S+) .*- cgroup .*\bmemory\b`)
+	v2Mount = lazy.Regexp(`(?m)^\S+ \S+ \S+ (\S+) (\S+) .*- cgroup2 `)
 )
 
 // unescape decodes a path of mountinfo.

@@ -1,7 +1,7 @@
 package intl
 
 import (
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // In Spanish, "y" becomes "e" before the sound i, and "o" becomes "u" before the sound o.

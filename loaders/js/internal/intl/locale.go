@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // Locale is the state of an Intl.Locale. It does not use x/text, which has older data and rejects unregistered subtags.

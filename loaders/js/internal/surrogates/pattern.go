@@ -26,7 +26,7 @@ import (
 
 	"github.com/dlclark/regexp2/v2/syntax"
 
-	"github.com/cocache/cocache/loaders/js/internal/lazy"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 const (

@@ -1,4 +1,5 @@
 // Package lazy defers work from a process's start to the first use of its result.
+// Every JavaScript worker runs the initializers of the whole binary, while a read waits for it.
 package lazy
 
 import (
