@@ -25,7 +25,7 @@ func (c *Client) monitorFailovers() {
 	c.redis.Go(m.Run)
 }
 
-// Outages grows when Redis becomes unusable, and keeps growing while a part of a cluster is.
+// Outages grows when Redis refuses writes or becomes unusable, and keeps growing while a part of a cluster is.
 // The service needs it; applications do not.
 func (c *Client) Outages() uint64 { return c.redis.Outages() }
 

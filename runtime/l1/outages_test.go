@@ -21,3 +21,17 @@ func TestOutagesGrowWhileAShardIsUnavailable(t *testing.T) {
 	}
 	until(t, "the outage is counted again", func() bool { return w.client.Outages() >= 3 })
 }
+
+func TestOutagesGrowWhenWritesAreRefused(t *testing.T) {
+	t.Parallel()
+	s := redistest.Start(t)
+	w := newWorld(t, Options{Addresses: []string{s.Addr}, CommandTimeout: 20 * time.Second})
+	s.Do(t, "CONFIG", "SET", "min-replicas-to-write", "1")
+	before := w.client.Outages()
+	if err := w.a.Put(ctx, "k", value("v")); err == nil {
+		t.Fatal("the write was accepted")
+	}
+	if w.client.Outages() == before {
+		t.Error("the refusal does not count as an outage")
+	}
+}

@@ -152,7 +152,7 @@ func (c *Client) Ready() <-chan struct{} { return c.ready }
 // connection and after Close.
 func (c *Client) Conn() *Conn { return c.conn.Load() }
 
-// Outages grows when the server becomes unusable, and keeps growing while a part of the cluster is.
+// Outages grows when the server refuses writes or becomes unusable, and keeps growing while a part of the cluster is.
 func (c *Client) Outages() uint64 { return c.outages.Load() }
 
 // IsCluster reports whether the client is connected to a cluster.
