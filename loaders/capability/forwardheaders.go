@@ -13,6 +13,7 @@ import (
 	"net/textproto"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
@@ -23,6 +24,17 @@ type forwardedHeaders struct {
 	header http.Header
 	mask   secretMask
 	forms  []bodyForm // of the secrets in a body
+
+	latest *atomic.Pointer[forwardedHeaders] // the Fetcher's; nil without OAuth secrets
+}
+
+// successor returns the headers that have replaced these, or nil. An origin may repeat their token in a response
+// that is still in progress.
+func (own *forwardedHeaders) successor() *forwardedHeaders {
+	if own.latest == nil || own.latest.Load() == own {
+		return nil
+	}
+	return own.latest.Load()
 }
 
 // headersToForward returns the same headers until they have an OAuth token that is replaced. A tenant may store
@@ -38,6 +50,9 @@ func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, erro
 		return nil, err
 	}
 	own := &forwardedHeaders{header: header, mask: mask}
+	if f.tokenClient != nil {
+		own.latest = &f.forwarded
+	}
 	for _, s := range mask {
 		if len(s.core()) < minMaskLength {
 			return nil, fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
@@ -121,6 +136,9 @@ func (own *forwardedHeaders) maskHeader(h http.Header) {
 		if slices.ContainsFunc(own.mask, func(s secret) bool { return s.isInName(name) }) {
 			delete(h, name)
 		}
+	}
+	if next := own.successor(); next != nil {
+		next.maskHeader(h)
 	}
 }
 

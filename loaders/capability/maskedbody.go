@@ -23,11 +23,19 @@ type maskedBody struct {
 	// interactive bodies have messages that do not end with a line break, so nothing can wait.
 	interactive bool
 
-	search      search
+	ofOwn, ofSuccessor bodySearch
+
 	masked      []byte // a part of the body
 	dropped     int64  // the bytes of the body before it
 	sent, ready int    // offsets in masked
 	err         error
+}
+
+// bodySearch looks for the secrets of some headers in the rest of a body.
+type bodySearch struct {
+	search
+	headers *forwardedHeaders
+	from    int64 // the offset in the body at which it began
 }
 
 func (b *maskedBody) Read(p []byte) (int, error) {
@@ -49,19 +57,11 @@ func (b *maskedBody) advance(scratch []byte) {
 		b.masked, b.sent = slices.Delete(b.masked, 0, b.sent), 0
 	}
 	n, err := b.from.Read(scratch)
-	arrived, earlier := scratch[:n], len(b.masked)
+	arrived := scratch[:n]
 	b.masked = append(b.masked, arrived...)
-	b.search.forms = b.own.forms
-	b.search.write(arrived, err != nil, func(start, end int64) {
-		overwrite(b.masked[max(start-b.dropped, 0):max(end-b.dropped, 0)])
-	})
-	b.ready = len(b.masked)
-	if !b.interactive && err != io.EOF { // a body that breaks off may do so within a secret
-		b.ready = max(b.sent, len(b.masked)-b.search.reach()-escapes.Layers*escapes.MaxLength)
-		if at := bytes.LastIndexByte(arrived, '\n'); at >= 0 {
-			lineEnd := min(int64(earlier+at+1), b.search.unfinishedBase64()-b.dropped)
-			b.ready = max(b.ready, int(lineEnd))
-		}
+	b.ready = b.mask(&b.ofOwn, b.own, arrived, err)
+	if next := b.own.successor(); next != nil {
+		b.ready = min(b.ready, b.mask(&b.ofSuccessor, next, arrived, err))
 	}
 	clear(arrived)
 	switch {
@@ -72,6 +72,30 @@ func (b *maskedBody) advance(scratch []byte) {
 		clear(b.resp.Trailer)
 		b.err = b.own.mask.error(err)
 	}
+}
+
+// mask overwrites the secrets of headers, given the result of a read. It returns how much of masked may be sent.
+func (b *maskedBody) mask(s *bodySearch, headers *forwardedHeaders, arrived []byte, err error) (ready int) {
+	earlier, unsearched := len(b.masked)-len(arrived), arrived
+	if s.headers != headers {
+		*s = bodySearch{search{forms: headers.forms}, headers, b.dropped + int64(b.sent)}
+		if b.sent < earlier {
+			unsearched = slices.Concat(b.masked[b.sent:earlier], arrived)
+		}
+	}
+	dropped := b.dropped - s.from
+	s.write(unsearched, err != nil, func(start, end int64) {
+		overwrite(b.masked[max(start-dropped, 0):max(end-dropped, 0)])
+	})
+	if b.interactive || err == io.EOF { // a body that breaks off may do so within a secret
+		return len(b.masked)
+	}
+	ready = max(b.sent, len(b.masked)-s.reach()-escapes.Layers*escapes.MaxLength)
+	if at := bytes.LastIndexByte(arrived, '\n'); at >= 0 {
+		lineEnd := min(int64(earlier+at+1)+dropped, s.unfinishedBase64()) - dropped
+		ready = max(ready, int(lineEnd))
+	}
+	return ready
 }
 
 // maskedConn is the body of an upgrade.

@@ -268,6 +268,35 @@ func TestForwardMasksEarlierTokens(t *testing.T) {
 	})
 }
 
+func TestForwardMasksTokensThatArriveDuringAResponse(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		renew := func() *forwardedHeaders {
+			time.Sleep(100 * time.Second)
+			own, err := w.f.headersToForward(w.Context())
+			if err != nil {
+				w.Fatal(err)
+			}
+			return own
+		}
+		body, origin := io.Pipe()
+		resp := &http.Response{Body: body, Trailer: http.Header{"Echo": {"token-4"}}}
+		if err := renew().maskResponse(resp); err != nil {
+			w.Fatal(err)
+		}
+		go func() {
+			for _, part := range []string{"first\na tok", "en-1\nb tok", "en-2 c token-3\n", "d token-4 token-1"} {
+				_, _ = io.WriteString(origin, part)
+				renew()
+			}
+			_ = origin.Close()
+		}()
+		got, _ := io.ReadAll(resp.Body)
+		if string(got) != "first\na *******\nb ******* c *******\nd ******* *******" || resp.Trailer.Get("Echo") != "*******" {
+			w.Errorf("got %q with the trailer %q", got, resp.Trailer)
+		}
+	})
+}
+
 func TestTokenURLFollowsTheRules(t *testing.T) {
 	login, api := forbidden(t), forbidden(t)
 	for reason, change := range map[string]func(*FetchConfig){
