@@ -95,20 +95,6 @@ func (h webHost) NoteGap(member, message string) {
 	} else if !packageDir().MatchString(prober) {
 		prober = ""
 	}
-	h.recordGap(member, prober, message)
-}
-
-// NoteRefusal is NoteGap for an error of Intl after which a library would return other text. Without a directive,
-// it still fails the call if an npm package has caused it.
-func (h webHost) NoteRefusal(member, message string) {
-	if h.script.Program.directive == "" && h.exports.load != nil && packageDir().MatchString(h.callers()[0]) {
-		h.recordGap(member, "", loader.Clean(message))
-		return
-	}
-	h.NoteGap(member, message)
-}
-
-func (h webHost) recordGap(member, prober, message string) {
 	if prober == "" {
 		h.retired.Store(true)
 	}
@@ -127,16 +113,12 @@ func (h webHost) NotePolyfill(member string) {
 	})
 }
 
-// topLevelCallers is like callers, but its results are empty once the top level has ended.
-func (r *run) topLevelCallers() [2]string {
+// topLevelCallers returns the package, or else the file, of the script's innermost frames. They are empty once the
+// top level has ended.
+func (r *run) topLevelCallers() (callers [2]string) {
 	if r.exports.load != nil {
-		return [2]string{}
+		return callers
 	}
-	return r.callers()
-}
-
-// callers returns the package, or else the file, of the script's innermost frames.
-func (r *run) callers() (callers [2]string) {
 	var all []string
 	for _, f := range r.rt.CaptureCallStack(maxGapFrames, nil) {
 		if file := f.Position().Filename; file != "" && !strings.HasSuffix(file, web.Source) {

@@ -222,39 +222,18 @@ func bundleWithLibrary(t *testing.T, source, library string, minify bool) string
 	return string(script)
 }
 
-func TestPackageCannotHideARefusalWithoutDirective(t *testing.T) {
-	const (
-		czech  = `(1.5).toLocaleString("cs")`
-		inCall = `export { load } from "library"`
-		atTop  = `import { load as f } from "library"; const value = f(); export const load = () => value`
-	)
-	bundle := func(directive, source, expression string) string {
-		return strings.Replace(bundleWithLibrary(t, source, catching(expression), false), strict, directive, 1)
-	}
-	expectRefusal(t, bundle("", inCall, czech), `"cs"`)
-	expectRefusal(t, bundle("", inCall, `Intl.NumberFormat("en", {notation: "compact"})`), "compact")
-	expectResult(t, bundle(`"use fallbacks";`, inCall, czech), "caught")
-	expectResult(t, bundle("", atTop, czech), "caught")
-	expectResult(t, bundle("", catching(czech), "0"), "caught")
-	for _, tolerated := range []string{
-		`new Intl.Segmenter()`,
-		`new Intl.PluralRules("de-informal")`,
-		`new Intl.DateTimeFormat("en", {timeZone: "+05:30"})`,
-		`Intl.NumberFormat.supportedLocalesOf("cs")[0].length`,
-		`node("zlib").gzipSync("a")`,
-		`await crypto.subtle.digest("MD5", new Uint8Array(1))`,
-	} {
-		expectResult(t, bundle("", inCall, tolerated), "caught")
-	}
-}
-
 func TestLocaleUnderEveryDirective(t *testing.T) {
+	const unrelated = `globalThis.never && Object.defineProperty(exports, "Locale", { value: "getCalendars" });`
 	const polyfill = `Intl.Locale ??= class { getCalendars() { return "own" } };`
 	for _, directive := range []string{"", strict, `"use fallbacks";`} {
 		expectResult(t, directive+catching(`new Intl.Locale("he").getWeekInfo().weekend`), "5,6")
 		expectResult(t, directive+catching(`Object.getOwnPropertyDescriptor(Intl, "Locale").value.name`), "Locale")
 		expectResult(t, directive+catching(`Intl.Locale = "own", Intl.Locale`), "own")
 		expectResult(t, directive+polyfill+catching(`new Intl.Locale("he").getCalendars()`), "own")
+		expectResult(t, directive+unrelated+catching(`new Intl.Locale("he").language`), "he")
+		if directive != strict {
+			expectResult(t, directive+catching(`new Intl.Locale("he").getHourCycles?.()`), "undefined")
+		}
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 // package lacks. member is the member of Intl that has the gap, or is empty.
 type gapHost interface {
 	NoteGap(member, message string)
-	NoteRefusal(member, message string)
 	NotePolyfill(member string)
 	AllowsFallbacks() bool
 }
@@ -20,10 +19,9 @@ type gapHost interface {
 // ignoredGaps is the gapHost of a runtime that has no calls.
 type ignoredGaps struct{}
 
-func (ignoredGaps) NoteGap(_, _ string)     {}
-func (ignoredGaps) NoteRefusal(_, _ string) {}
-func (ignoredGaps) NotePolyfill(string)     {}
-func (ignoredGaps) AllowsFallbacks() bool   { return true }
+func (ignoredGaps) NoteGap(_, _ string)   {}
+func (ignoredGaps) NotePolyfill(string)   {}
+func (ignoredGaps) AllowsFallbacks() bool { return true }
 
 func (r *Realm) gaps() gapHost {
 	if host, ok := r.host.(gapHost); ok {
@@ -42,6 +40,7 @@ func PolyfilledMembers(script string) (names []string) {
 	if !strings.Contains(script, "Intl") {
 		return nil
 	}
+	script = strings.ReplaceAll(script, `exports, "`, "") // defineProperty(exports, "Locale", …) is no polyfill
 	replaceable := strings.Join(intl.Missing, "|") + `|[A-Z]\w+Format`
 	if strings.Contains(script, "getCalendars") { // a polyfill without it has no more than the built-in class
 		replaceable += "|Locale"

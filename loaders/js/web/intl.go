@@ -233,12 +233,7 @@ func (r *intlRealm) throwIntl(err error) {
 		if !strings.HasPrefix(err.Error(), "Intl.") {
 			err = fmt.Errorf("%s: %w", "Intl."+r.member, err)
 		}
-		// Libraries can recover from these: i18next retries plurals with the bare language, and date-fns parses offsets.
-		if r.member == "PluralRules" || strings.Contains(err.Error(), "option timeZone;") {
-			r.gaps().NoteGap(r.member, err.Error())
-		} else {
-			r.gaps().NoteRefusal(r.member, err.Error())
-		}
+		r.gaps().NoteGap(r.member, err.Error())
 	}
 	if _, ok := errors.AsType[intl.TypeError](err); ok {
 		panic(r.newError("TypeError", "%v", err))

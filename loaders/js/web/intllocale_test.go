@@ -9,8 +9,7 @@ func TestLocaleMatchesNode(t *testing.T) { compareWithNode(t, "testdata/locales.
 
 func TestLocaleNamesWhatItRejects(t *testing.T) {
 	for expression, name := range map[string]string{
-		`new Intl.Locale("en").getCalendars()`:          "Intl.Locale.prototype.getCalendars",
-		`new Intl.Locale("en-u-rg-dezzzz")`:             "rg-dezzzz",
+		`new Intl.Locale("en-u-rg-cn11")`:               "rg-cn11",
 		`new Intl.Locale("en-t-iw")`:                    "en-t-iw",
 		`new Intl.Locale("no-bokmal")`:                  "bokmal",
 		`new Intl.Locale("ar", {calendar: "islamicc"})`: "islamicc",

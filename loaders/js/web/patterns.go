@@ -112,9 +112,6 @@ func stringPatternNatives(r *Realm) members {
 	for name, symbol := range map[string]*goja.Symbol{"match": goja.SymMatch, "matchAll": goja.SymMatchAll, "search": goja.SymSearch} {
 		builtin := r.nativeOf(prototype.Get(name))
 		r.put(prototype, name, r.named(func(c goja.FunctionCall) goja.Value {
-			if symbol == goja.SymMatchAll {
-				c.This = r.quickToCompare(c.This)
-			}
 			pattern := c.Argument(0)
 			if o, ok := pattern.(*goja.Object); ok {
 				if o.ClassName() == "RegExp" || o.GetSymbol(symbol) != nil {
@@ -126,17 +123,6 @@ func stringPatternNatives(r *Realm) members {
 		}, name, 1))
 	}
 	return nil
-}
-
-// quickToCompare returns an equal string that is backed by a Go string. For each match, the engine compares the text
-// with that of the previous match, which takes linear time in its UTF-16 representation and constant time in this one.
-func (r *Realm) quickToCompare(text goja.Value) goja.Value {
-	if goja.IsString(text) {
-		if converted := r.rt.ToValue(text.String()); converted.SameAs(text) { // UTF-8 loses lone surrogates
-			return converted
-		}
-	}
-	return text
 }
 
 // regexpClass is the RegExp that scripts see.

@@ -46,18 +46,3 @@ func TestPatchesKeepTheEnginesFastPaths(t *testing.T) {
 		timeout.Stop()
 	}
 }
-
-func TestMatchAllTakesLinearTime(t *testing.T) {
-	for _, pattern := range []string{`/\d/g`, `/\d/gu`, `new RegExp("\\d", "dg")`} {
-		script := `const text = ("😀1" + "ü".repeat(197)).repeat(20000)
-			const last = (text) => [...text.matchAll(` + pattern + `)].pop()
-			String([last(text).index, last("\ud800".repeat(20) + 1).input.charCodeAt(0)])`
-		rt := goja.New()
-		Install(rt, NewPlatformFor(script), encode.New(rt, 0, nil), nil)
-		timeout := time.AfterFunc(20*time.Second, func() { rt.Interrupt("timeout") })
-		if v, err := rt.RunString(script); err != nil || v.String() != "3999802,55296" {
-			t.Errorf("%s: got %v, %v", pattern, v, err)
-		}
-		timeout.Stop()
-	}
-}

@@ -24,10 +24,11 @@ type subtags struct{ language, script, region string }
 var (
 	tagSyntax = lazy.Regexp(`^([a-z]{2,3}|[a-z]{5,8})(?:-([a-z]{4}))?(?:-([a-z]{2}|\d{3}))?` +
 		`((?:-[a-z\d]{5,8}|-\d[a-z\d]{3})*)((?:-[a-wyz\d](?:-[a-z\d]{2,8})+)*)(?:-(x(?:-[a-z\d]{1,8})+))?$`)
-	keywordSyntax = lazy.Regexp(`-(c[aou]|fw|hc|k[fn]|nu|va)\b(?:-([a-z\d]{3,8}(?:-[a-z\d]{3,8})*))?`)
+	// keywordSyntax omits sd and tz, whose values have many aliases.
+	keywordSyntax = lazy.Regexp(`-(c[afou]|dx|em|fw|hc|k[a-z]|l[bw]|m[su]|nu|rg|ss|va)\b(?:-([a-z\d]{3,8}(?:-[a-z\d]{3,8})*))?`)
 	// irregular matches the legacy subtags and the placeholders for which ICU has rules of their own.
 	irregular = lazy.Regexp(`^sgn-|-(Zzzz|Qaai|ZZ|lvariant|heploc|polytoni|aaland|arevela|arevmda|bokmal|nynorsk|` +
-		`saaho|lojban|gaulish|guoyu|hakka|xiang|yes|islamicc|ethiopic-amete-alem)\b`)
+		`saaho|lojban|gaulish|guoyu|hakka|xiang|yes|islamicc|ethiopic-amete-alem|imperial|primary|tertiary)\b`)
 )
 
 // NewLocale parses and canonicalizes a language tag.
@@ -53,10 +54,19 @@ func NewLocale(name string) (Locale, error) {
 		l.keywords["va"] = "posix"
 	}
 	rest := keywordSyntax().ReplaceAllString(m[5], "")
-	if rest != "" && rest != "-u" || irregular().MatchString(l.String()) {
+	hasSubdivision := l.keywords["rg"] != "" && l.regionOverride() == ""
+	if rest != "" && rest != "-u" || hasSubdivision || irregular().MatchString(l.String()) {
 		return Locale{}, Unsupported(fmt.Errorf("unsupported extension or legacy subtag in locale %q", name))
 	}
 	return l, nil
+}
+
+// regionOverride returns the country of a keyword such as rg-gbzzzz, or "".
+func (l Locale) regionOverride() string {
+	if country, ok := strings.CutSuffix(l.keywords["rg"], "zzzz"); ok && len(country) == 2 {
+		return strings.ToUpper(country)
+	}
+	return ""
 }
 
 func canonicalSubtags(language, script, region string) subtags {
@@ -129,7 +139,7 @@ func (l Locale) Describe() []Property {
 		{"tag", l.String()}, {"maximal", maximal.String()}, {"minimal", minimal.String()},
 		{"language", l.language}, {"script", l.script}, {"region", l.region},
 		{"baseName", baseName},
-		{"week", cmp.Or(subtagTables().Weeks[maximal.region], "167")},
+		{"week", cmp.Or(subtagTables().Weeks[cmp.Or(l.regionOverride(), maximal.region)], "167")},
 		{"direction", cmp.Or(subtagTables().Directions[maximal.script], "ltr")},
 	}
 	for key, value := range l.keywords {

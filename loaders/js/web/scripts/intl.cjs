@@ -182,12 +182,11 @@ function standIn(member) {
 
 const missing = native.missing.split(" ");
 for (const member of missing.filter(looksComplete)) Reflect.set(namespace, member, standIn(member));
-for (const member of Object.keys(refused).filter((name) => name in namespace && !native.allowsFallbacks)) {
-  addRefusals(member, refused[member]);
-}
+for (const member of Object.keys(refused).filter((name) => name in namespace)) addRefusals(member, refused[member]);
 
 /** @param {string} member */
 function addRefusals(member, methods = "") {
+  if (native.allowsFallbacks) return;
   for (const name of methods.split(" ")) {
     const value = refusal(member, `${member}.prototype.${name}`);
     Object.defineProperty(Reflect.get(namespace, member).prototype, name, { value, writable: true, configurable: true });

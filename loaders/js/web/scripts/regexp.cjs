@@ -65,7 +65,7 @@ function patchPrototype() {
 
     /** @param {unknown} value */
     exec(value) {
-      const input = typeof value === "string" ? value : `${value}`; // a template would copy it
+      const input = `${value}`;
       // Without a u in the flags, the engine's loops advance into surrogate pairs.
       if (hasFlag(this, "v") && this.global && (input.codePointAt(this.lastIndex - 1) ?? 0) > 0xffff) this.lastIndex++;
       const match = original.exec.call(this, input), locate = extended.get(this)?.locate;

@@ -12,7 +12,8 @@ const scripts = words("Latn Cyrl Arab Hebr Hans Hant Hani Deva Adlm Thaa Mong Jp
 const languages = words("und und en zh sr sh az pa uz ku kk ms ha ar he ff sd mn yue cnr prs ckb hy pt es xx cimode");
 const suffixes = words(`1996 valencia rozaj-biske informal x-a x-u-ca-roc u-kn u-kn-true u-kn-false u-kf u-ca u-fw-tue
   u-fw-abc u-ca-iso8601 u-ca-iso8601-fw-sun u-ca-iso8601-fw-abc u-nu-thai-ca-islamic-civil u-ca-roc-ca-hebrew
-  u-hc-h23-co-phonebk-x-b u-cu-eur posix u-va-posix`);
+  u-hc-h23-co-phonebk-x-b u-cu-eur posix u-va-posix
+  u-rg-gbzzzz u-rg-egzzzz u-rg-uszzzz-fw-tue u-mu-celsius-ms-metric u-ks-level2-kb-true u-lb-loose-em-text-cf-account`);
 const maybe = (list) => pick(["", `-${pick(list)}`]);
 const anyTag = () => pick([pick(languages), pick(languages), pick(pairs), pick(pairs) + pick(letters)])
   .replace("sgn", "ase") + maybe(scripts) + maybe(regions) + maybe(suffixes);
@@ -42,7 +43,9 @@ function describe(tag, options) {
     return e.name;
   }
 }
-const members = () => Reflect.ownKeys(Intl.Locale.prototype).map(String).sort().join();
+// The methods that return lists, such as getCalendars, are absent where fallbacks are allowed.
+const members = () =>
+  Reflect.ownKeys(Intl.Locale.prototype).map(String).filter((name) => !/^get.*s$/.test(name)).sort().join();
 const supported = (tag) => `${Intl.getCanonicalLocales(tag)} ${Intl.NumberFormat.supportedLocalesOf(tag)}`;
 
 const groups = {
