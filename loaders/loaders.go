@@ -146,7 +146,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers, TokenOrigins: s.TokenOrigins, GuestLog: guestLog,
-		Source: s.Source,
+		Source: s.Source, Namespace: s.Namespace,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)

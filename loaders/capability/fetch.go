@@ -69,6 +69,8 @@ type FetchConfig struct {
 	UnderPlan bool
 	// Stub, if set, answers every request in place of the network, whatever its origin.
 	Stub http.RoundTripper
+	// Namespace, if set, lets the Fetcher mask the OAuth tokens of earlier ones with the same Namespace and Tenant.
+	Namespace string
 	// Tenant limits the connections of several Fetchers together.
 	Tenant Tenant
 }

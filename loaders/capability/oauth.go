@@ -55,6 +55,7 @@ type OAuth struct {
 // tokenSource keeps the token of one secret.
 type tokenSource struct {
 	template secret // without a value
+	owner    tokenOwner
 	request  func(context.Context) (*oauth2.Token, error)
 	warnings *warnings
 	client   *Fetcher        // of request
@@ -97,7 +98,11 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 			template.exposed = false
 			template.tokens = newTokenSource(template, s.OAuth.requester(f.tokenClient), &f.warnings)
 			template.tokens.client = f.tokenClient
+			template.tokens.owner = tokenOwner{c.Tenant.Name, c.Namespace, name}
 			f.secrets[name] = template
+			for _, earlier := range template.tokens.owner.unexpiredTokens() {
+				f.watched.add(template.withToken(earlier))
+			}
 		}
 	}
 	return nil
@@ -216,10 +221,17 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 	if !token.Expiry.IsZero() {
 		lifetime = max(time.Until(token.Expiry), time.Second)
 	}
-	t.token, t.backoff = t.template.withValue(token.AccessToken), 0
-	t.token.expires = time.Now().Add(lifetime)
+	issued := issuedToken{token.AccessToken, time.Now().Add(lifetime)}
+	t.owner.remember(issued)
+	t.token = t.template.withToken(issued)
+	t.backoff = 0
 	t.renewAt = started.Add(lifetime - lifetime/4)
 	t.expires = started.Add(lifetime - min(lifetime/10, maxExpiryMargin))
+}
+
+func (s secret) withToken(token issuedToken) secret {
+	s.expires = token.expires
+	return s.withValue(token.value)
 }
 
 // oauthErrorCode has the form of the registered codes, such as invalid_client.
