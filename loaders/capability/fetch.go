@@ -69,7 +69,7 @@ type FetchConfig struct {
 	UnderPlan bool
 	// Stub, if set, answers every request in place of the network, whatever its origin.
 	Stub http.RoundTripper
-	// Namespace, if set, lets the Fetcher mask the OAuth tokens of earlier ones with the same Namespace and Tenant.
+	// Namespace, if set, lets the Fetcher share OAuth tokens with others that have the same Namespace and Tenant.
 	Namespace string
 	// Tenant limits the connections of several Fetchers together.
 	Tenant Tenant
@@ -139,6 +139,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	}
 	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes, underPlan: c.UnderPlan}
 	f.handlerOrigin = c.HandlerOrigin
+	f.watched.owner = tokenOwner{c.Tenant.Name, c.Namespace}
 	f.listed = allowed.byText()
 	for _, p := range c.Networks {
 		f.networks = append(f.networks, unmapPrefix(p))

@@ -13,7 +13,6 @@ import (
 	"net/textproto"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpfield"
@@ -25,16 +24,20 @@ type forwardedHeaders struct {
 	mask   secretMask
 	forms  []bodyForm // of the secrets in a body
 
-	latest *atomic.Pointer[forwardedHeaders] // the Fetcher's; nil without OAuth secrets
+	watched *secretSet        // the Fetcher's; may be nil
+	tokens  *forwardedHeaders // of watched, when forms was made
 }
 
-// successor returns the headers that have replaced these, or nil. An origin may repeat their token in a response
-// that is still in progress.
+// successor masks the namespace's OAuth tokens if they have changed, and is nil otherwise. An origin may repeat a
+// new token in a response that is still in progress.
 func (own *forwardedHeaders) successor() *forwardedHeaders {
-	if own.latest == nil || own.latest.Load() == own {
+	if own.watched == nil {
 		return nil
 	}
-	return own.latest.Load()
+	if tokens := own.watched.current().tokens; tokens != own.tokens {
+		return tokens
+	}
+	return nil
 }
 
 // headersToForward returns the same headers until they have an OAuth token that is replaced. A tenant may store
@@ -49,18 +52,16 @@ func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, erro
 	if err != nil {
 		return nil, err
 	}
-	own := &forwardedHeaders{header: header, mask: mask}
-	if f.tokenClient != nil {
-		own.latest = &f.forwarded
-	}
+	watched := f.watched.current()
+	own := &forwardedHeaders{header: header, mask: mask, watched: &f.watched, tokens: watched.tokens}
 	for _, s := range mask {
 		if len(s.core()) < minMaskLength {
 			return nil, fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
 		}
 		own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
 	}
-	for _, s := range f.watched.all() {
-		if s.tokens != nil && !slices.ContainsFunc(mask, s.equals) { // an origin may have kept an earlier token
+	for _, s := range watched.secrets {
+		if s.isToken() && !slices.ContainsFunc(mask, s.equals) { // an origin may have kept an earlier token
 			own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
 		}
 	}

@@ -11,9 +11,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -31,48 +28,10 @@ const (
 	minWordLength = 4
 	// sniffLength is how many bytes at its start show whether data is binary.
 	sniffLength = 64
-	// maxWatchedTokens bounds the unexpired tokens of one secret. After 401s, that many renewals take ten minutes.
-	maxWatchedTokens = 64
 )
 
-// secretSet has the hidden secrets that were added. Of an OAuth secret, it keeps a token, its predecessor, and
-// the earlier ones that have not expired, because a call may still have a response with one of them.
-type secretSet struct {
-	mu      sync.Mutex
-	secrets []secret // guarded by mu; replaced on a change
-
-	redactor atomic.Pointer[redact.Redactor]
-}
-
-func (set *secretSet) add(s secret) {
-	set.mu.Lock()
-	defer set.mu.Unlock()
-	if s.exposed || s.core() == "" || slices.ContainsFunc(set.secrets, s.equals) {
-		return
-	}
-	kept := slices.Clone(set.secrets)
-	successors := 0
-	for i, old := range slices.Backward(set.secrets) {
-		if old.name != s.name {
-			continue
-		}
-		if successors++; successors >= maxWatchedTokens || successors > 1 && time.Now().After(old.expires) {
-			kept = slices.Delete(kept, i, i+1)
-		}
-	}
-	kept = append(kept, s)
-	set.secrets = kept
-	var texts []string
-	for _, s := range kept {
-		if s.isHidden() {
-			texts = slices.Concat(texts, []string{s.value}, inHex(s.core()), placeholder.Base64Forms(s.core()))
-		}
-	}
-	set.redactor.Store(redact.New(texts...))
-}
-
 // Redactor knows the hidden secrets in use, with their encodings and the OAuth tokens. It may be nil.
-func (f *Fetcher) Redactor() *redact.Redactor { return f.watched.redactor.Load() }
+func (f *Fetcher) Redactor() *redact.Redactor { return f.watched.current().redactor }
 
 // RedactLine removes from a guest's log line whatever CheckOutcome would refuse in its result.
 func (f *Fetcher) RedactLine(line string) string {
@@ -86,12 +45,6 @@ func (f *Fetcher) RedactLine(line string) string {
 		s.locate(text, func(start, end int) { overwrite(masked[start:end]) })
 	}
 	return string(masked)
-}
-
-func (set *secretSet) all() []secret {
-	set.mu.Lock()
-	defer set.mu.Unlock()
-	return set.secrets
 }
 
 // watchOwnSecrets watches the secrets that the loader may have sent from another process. Any other one is watched
@@ -123,7 +76,7 @@ func (f *Fetcher) CheckOutcome(key string, r loader.Result, err error) error {
 			continue
 		}
 		remedy := "leave that part out"
-		if s.tokens == nil {
+		if !s.isToken() {
 			remedy += ", or set loader.secrets." + s.name + ".expose if readers may see it"
 		}
 		return loader.Failf("the loader's output contains secret %s, perhaps encoded; %s", s.name, remedy)

@@ -7,10 +7,12 @@ package capability
 //   - After a 401, the token is renewed, and the request is sent once more. The old token stays until a new one
 //     has arrived, because the 401 may have another cause.
 //   - After a failure, the next request for a token waits for a backoff.
+//   - The namespace's next Fetcher continues with the token, unless its request for one would differ.
 
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -56,6 +58,7 @@ type OAuth struct {
 type tokenSource struct {
 	template secret // without a value
 	owner    tokenOwner
+	settings [sha256.Size]byte // of request
 	request  func(context.Context) (*oauth2.Token, error)
 	warnings *warnings
 	client   *Fetcher        // of request
@@ -98,11 +101,9 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 			template.exposed = false
 			template.tokens = newTokenSource(template, s.OAuth.requester(f.tokenClient), &f.warnings)
 			template.tokens.client = f.tokenClient
-			template.tokens.owner = tokenOwner{c.Tenant.Name, c.Namespace, name}
+			settings := fmt.Appendf(nil, "%#v", []any{name, *s.OAuth, client.Secrets, client.Origins, c.TLS})
+			template.tokens.resume(f.watched.owner, sha256.Sum256(settings))
 			f.secrets[name] = template
-			for _, earlier := range template.tokens.owner.unexpiredTokens() {
-				f.watched.add(template.withToken(earlier))
-			}
 		}
 	}
 	return nil
@@ -113,6 +114,19 @@ func newTokenSource(template secret, request func(context.Context) (*oauth2.Toke
 	t.template.tokens = t
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	return t
+}
+
+// resume starts with the owner's newest token from these settings, if there is one. Each further token would make
+// every search for secrets slower.
+func (t *tokenSource) resume(owner tokenOwner, settings [sha256.Size]byte) {
+	t.owner = owner
+	t.settings = settings
+	for _, token := range slices.Backward(issuedTokens.of(owner)) {
+		if token.settings == settings {
+			t.use(token)
+			return
+		}
+	}
 }
 
 // requester returns the function that asks for a token. The library sees only the placeholders of secrets.
@@ -221,15 +235,24 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 	if !token.Expiry.IsZero() {
 		lifetime = max(time.Until(token.Expiry), time.Second)
 	}
-	issued := issuedToken{token.AccessToken, time.Now().Add(lifetime)}
-	t.owner.remember(issued)
-	t.token = t.template.withToken(issued)
+	issued := &issuedToken{
+		secret: t.template.name, value: token.AccessToken, settings: t.settings,
+		requested: started, lifetime: lifetime, expires: time.Now().Add(lifetime),
+	}
+	issuedTokens.add(t.owner, issued)
+	t.use(issued)
 	t.backoff = 0
-	t.renewAt = started.Add(lifetime - lifetime/4)
-	t.expires = started.Add(lifetime - min(lifetime/10, maxExpiryMargin))
 }
 
-func (s secret) withToken(token issuedToken) secret {
+func (t *tokenSource) use(token *issuedToken) {
+	t.token = t.template.withToken(token)
+	t.renewAt = token.requested.Add(token.lifetime - token.lifetime/4)
+	t.expires = token.requested.Add(token.lifetime - min(token.lifetime/10, maxExpiryMargin))
+}
+
+func (s secret) isToken() bool { return !s.expires.IsZero() }
+
+func (s secret) withToken(token *issuedToken) secret {
 	s.expires = token.expires
 	return s.withValue(token.value)
 }

@@ -87,6 +87,15 @@ limits:
     constant: loaders/capability.tokenTimeout
     scope: request
     beyond: The request fails.
+  - name: Unexpired OAuth tokens that are masked
+    constant: loaders/capability.maxWatchedTokens
+    scope: namespace and instance
+    beyond: The oldest is forgotten.
+  - name: OAuth tokens that are kept across reloads and idle periods
+    constant: loaders/capability.maxIssuedTokenBytes
+    unit: bytes
+    scope: instance
+    beyond: The tenant with the most bytes loses its oldest. An open loader keeps its own.
   - name: Size of an OAuth token
     constant: loaders/capability.maxTokenBytes
     unit: bytes

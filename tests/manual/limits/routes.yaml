@@ -50,7 +50,7 @@ limits:
   - name: How much longer than the fastest client another client may delay a shared stream
     constant: internal/httploader.MaxHoldUp
     scope: request
-    beyond: Its response is aborted, and the log says `cut off a slow client`. A sole client is never cut off.
+    beyond: Its response is aborted, and the log says `cut off a slow client`. This limit does not apply to a sole client.
   - name: Request body that is sent again if an HTTP/2 origin recycles its connection
     constant: loaders/capability.maxKeptBody
     unit: bytes
