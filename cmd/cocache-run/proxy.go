@@ -28,7 +28,7 @@ type proxyCommand struct {
 	PublicPaths   []string `name:"public-path" placeholder:"PATH" help:"Paths that are the same for everybody, such as /static/ or '/*.css'. Their requests lose their credentials and their responses their cookies, so signed-in users get hits too."`
 	IgnoreCookies []string `name:"ignore-cookie" placeholder:"NAME" help:"Cookies that do not change the response, such as '_ga*'. A request with any other cookie goes to the origin."`
 	SharePublic   bool     `help:"Share responses with public or s-maxage between requests with and without credentials. Safe only if the origin never marks a protected response that way."`
-	MaxSize       string   `placeholder:"SIZE" help:"Cache responses up to this size, such as 256MiB (default: 8MiB)."`
+	MaxSize       string   `placeholder:"SIZE" help:"Cache bodies up to this size, such as 256MiB (default: 8MiB, less the headers)."`
 	CORS          []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
 	Redis         string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
 	Admin         string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics, the admin page, and commands such as explain, invalidate and tail."`
