@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"regexp"
 	"strconv"
 	"strings"
@@ -24,6 +25,9 @@ const (
 	maxResident = 700 << 20
 	largeKeys   = 12
 	mediumKeys  = 1000
+
+	relayedRequest = "GET /download/#"
+	maxSendQueue   = 640 << 10 // of such a request's connection, on average
 )
 
 var (
@@ -47,7 +51,7 @@ var stalledReads = []stalledRead{
 	{"A route to a script", nil, "GET /script/#"},
 	{"A route to a store", putLarge, "GET /store/@"},
 	{"A route to a set", putSet, "GET /sets/all"},
-	{"A route to an origin", nil, "GET /download/#"},
+	{"A route to an origin", nil, relayedRequest},
 	{"One value", putLarge, "GET /v1/namespaces/store/keys/0"},
 	{"Different values", putLarge, "GET /v1/namespaces/store/keys/@"},
 	{"Different values over HTTP/2", putLarge, "H2 /v1/namespaces/store/keys/@"},
@@ -154,6 +158,11 @@ func (kind stalledRead) run(t *testing.T) string {
 	if peak >= maxResident {
 		t.Errorf("the service took %d MiB, want less than %d", peak>>20, maxResident>>20)
 	}
+	if kind.request == relayedRequest {
+		if queued := sendQueues(t, noisy.Proxy); queued > clients*maxSendQueue {
+			t.Errorf("the kernel holds %d MiB for %d stalled clients", queued>>20, clients)
+		}
+	}
 	leave()
 	servicetest.Eventually(t, "all room is returned", func() bool { return instance.metric(t, "cocache_buffer_budget_used_bytes") == 0 })
 	return fmt.Sprintf("| %s | %d MiB | %d MiB | %.2f s%s |", kind.name, counted>>20, peak>>20, slowest.Seconds(), missed(slowest >= 2*time.Second))
@@ -203,6 +212,21 @@ func (c client) stallStream(ctx context.Context, path string) {
 		<-ctx.Done()
 		_ = response.Body.Close()
 	}
+}
+
+// sendQueues returns the bytes that the kernel holds for the clients of an IPv4 listener.
+func sendQueues(t *testing.T, address string) (bytes int) {
+	port := fmt.Sprintf(":%04X", netip.MustParseAddrPort(address).Port())
+	for line := range strings.Lines(servicetest.ReadFile(t, "/proc/net/tcp")) {
+		if fields := strings.Fields(line); strings.HasSuffix(fields[1], port) {
+			queued := 0
+			if _, err := fmt.Sscanf(fields[4], "%x:", &queued); err != nil {
+				t.Fatal(err)
+			}
+			bytes += queued
+		}
+	}
+	return bytes
 }
 
 var highWaterMark = regexp.MustCompile(`VmHWM:\s*(\d+) kB`)

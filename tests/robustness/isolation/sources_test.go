@@ -7,6 +7,7 @@ package isolation
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -21,7 +22,7 @@ import (
 // withRoutes gives both tenants a route to an origin. Its path /events never ends, and /download and
 // /image are cacheable, with 7 MiB and 200 KiB.
 func withRoutes(t *testing.T, s *scenario) {
-	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	origin := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		first, _, _ := strings.Cut(r.URL.Path[1:], "/")
 		if size := map[string]int{"download": 7 << 20, "image": 200 << 10}[first]; size > 0 {
 			w.Header().Set("Cache-Control", "max-age=600")
@@ -34,6 +35,13 @@ func withRoutes(t *testing.T, s *scenario) {
 			<-r.Context().Done()
 		}
 	}))
+	// A real origin's buffers are on another machine, and take none of the service's memory for TCP.
+	origin.Config.ConnState = func(c net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			_ = c.(*net.TCPConn).SetWriteBuffer(128 << 10)
+		}
+	}
+	origin.Start()
 	t.Cleanup(func() { origin.CloseClientConnections(); origin.Close() })
 	site := fmt.Sprintf("  site: { loader: { http: { origin: %q } } }\nroutes: [{ host: %%s.example.com, path: /, namespace: site }]\n", origin.URL)
 	s.setup.plan = fmt.Sprintf(`allow: { http: [%q], hosts: ["{tenant}.example.com"], purge: true }, %s`, origin.URL, s.setup.plan)

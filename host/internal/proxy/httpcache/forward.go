@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/outbound"
 	"github.com/cocache/cocache/runtime/loader"
@@ -125,7 +126,7 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 			if resp.ContentLength < 0 || resp.StatusCode == http.StatusSwitchingProtocols {
 				stopWatching = x.w.WatchStream(func() { cancel(errStreamEnded) })
 			}
-			x.relayed = watch(ctx, resp.Response)
+			x.relayed = watch(ctx, place.Of(x.r.Context()), resp.Response)
 			if reason == httploader.ReasonCredentials {
 				x.relayed.examine(resp.Header, httploader.CredentialCookies(&x.request))
 			}

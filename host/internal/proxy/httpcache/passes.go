@@ -10,6 +10,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/cause"
 	"github.com/cocache/cocache/internal/httploader"
@@ -105,10 +106,16 @@ func isGone(refused *problem.Problem) bool {
 
 var errOriginFailed = errors.New("the origin failed")
 
+// largeRelay is the size from which the kernel's buffer for a relayed body is limited. No budget counts such bodies,
+// so stalled clients could otherwise fill the machine's memory for TCP, which stalls every other connection.
+const largeRelay = 256 << 10
+
 // relayed is the outcome of a response that was passed on. It also stands in for that response's body.
 type relayed struct {
 	io.ReadCloser
 	ctx     context.Context // ends when the client leaves, or the listener ends the stream
+	client  place.Place
+	size    int64 // so far
 	status  int
 	broken  error // why the origin's body ended early
 	isWhole bool
@@ -121,9 +128,11 @@ type relayed struct {
 }
 
 // watch replaces the body of resp, unless that is an upgraded connection.
-func watch(ctx context.Context, resp *http.Response) *relayed {
-	r := &relayed{ReadCloser: resp.Body, ctx: ctx, status: resp.StatusCode}
-	if resp.StatusCode != http.StatusSwitchingProtocols {
+func watch(ctx context.Context, client place.Place, resp *http.Response) *relayed {
+	r := &relayed{ReadCloser: resp.Body, ctx: ctx, client: client, status: resp.StatusCode}
+	if resp.StatusCode == http.StatusSwitchingProtocols {
+		client.LimitBuffering()
+	} else {
 		resp.Body = r
 	}
 	return r
@@ -131,6 +140,10 @@ func watch(ctx context.Context, resp *http.Response) *relayed {
 
 func (r *relayed) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
+	if r.size < largeRelay && r.size+int64(n) >= largeRelay {
+		r.client.LimitBuffering()
+	}
+	r.size += int64(n)
 	if r.digest != nil {
 		_, _ = r.digest.Write(p[:n])
 	}
