@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/capability"
 )
 
@@ -28,6 +29,9 @@ const (
 	closeWait = 250 * time.Millisecond
 	// maxEvictions is how many idle connections one login closes while the server refuses it.
 	maxEvictions = 3
+	// A login that is refused although it has made room is repeated after pauses in this range.
+	minLoginPause = 10 * time.Millisecond
+	maxLoginPause = time.Second
 )
 
 // pool holds one loader's connections to the primary of a database, or to its standby.
@@ -107,14 +111,33 @@ func (p *pool) login() (*session, error) {
 	p.allocator.mu.Lock()
 	resets := p.resets
 	p.allocator.mu.Unlock()
-	for evictions := 0; ; evictions++ {
-		conn, err := p.connector.Connect(p.ctx, nil)
-		if err == nil {
-			now := time.Now()
-			return &session{pool: p, conn: conn, resets: resets, opened: now, expires: now.Add(maxLifetime + rand.N(maxLifetime/10)), closed: make(chan struct{})}, nil
-		}
+	conn, err := connectWithEvictions(p.ctx, func() (*pgx.Conn, error) { return p.connector.Connect(p.ctx, nil) }, p.makeRoom)
+	if err != nil {
+		return nil, err
+	}
+	now := time.Now()
+	expires := now.Add(maxLifetime + rand.N(maxLifetime/10))
+	return &session{pool: p, conn: conn, resets: resets, opened: now, expires: expires, closed: make(chan struct{})}, nil
+}
+
+// connectWithEvictions repeats a login that the server refuses as one too many, if makeRoom closes a connection.
+// The server also counts a refused login until its process has ended, and that can fill the room for a moment.
+func connectWithEvictions(
+	ctx context.Context, connect func() (*pgx.Conn, error), makeRoom func(*pgconn.PgError) bool,
+) (*pgx.Conn, error) {
+	evictions := 0
+	pause := minLoginPause
+	for {
+		conn, err := connect()
 		refusal, ok := errors.AsType[*pgconn.PgError](err)
-		if !ok || refusal.Code != codeTooManyConnections || evictions == maxEvictions || !p.makeRoom(refusal) {
+		switch {
+		case !ok || refusal.Code != codeTooManyConnections:
+			return conn, err
+		case evictions < maxEvictions && makeRoom(refusal):
+			evictions++
+		case evictions > 0 && pause <= maxLoginPause && wait.Sleep(ctx, pause):
+			pause *= 4
+		default:
 			return nil, err
 		}
 	}

@@ -13,6 +13,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/support/pgtest"
@@ -105,6 +108,40 @@ func TestWaitNamesTheLimit(t *testing.T) {
 			waiters.Wait()
 			if granted != c.granted || refused != want || len(a.waiting) > 0 {
 				t.Errorf("%d slots, refused by %s, %d pools wait; want %d and %s", granted, refused, len(a.waiting), c.granted, want)
+			}
+		})
+	}
+}
+
+func TestLoginWaitsForTheRoomThatItMade(t *testing.T) {
+	for name, c := range map[string]struct {
+		idle     int
+		linger   time.Duration // how long the server counts a refused login
+		attempts int
+		isOpen   bool
+	}{
+		"refusal ends at once": {idle: 1, attempts: 2, isOpen: true},
+		"refusal lingers":      {idle: 1, linger: 100 * time.Millisecond, attempts: 5, isOpen: true},
+		"server stays full":    {idle: 9, linger: time.Hour, attempts: 8},
+		"nothing to close":     {attempts: 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var attempts, evictions int
+			var refused time.Time
+			connect := func() (*pgx.Conn, error) {
+				attempts++
+				if evictions > 0 && time.Since(refused) >= c.linger {
+					return new(pgx.Conn), nil
+				}
+				refused = time.Now()
+				return nil, &pgconn.PgError{Code: codeTooManyConnections}
+			}
+			_, err := connectWithEvictions(t.Context(), connect, func(*pgconn.PgError) bool {
+				evictions++
+				return evictions <= c.idle
+			})
+			if (err == nil) != c.isOpen || attempts != c.attempts {
+				t.Errorf("%s: %v after %d attempts, want %d", name, err, attempts, c.attempts)
 			}
 		})
 	}
