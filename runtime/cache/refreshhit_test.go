@@ -56,6 +56,7 @@ func TestNoReadWaitsIfEachWindowHasOne(t *testing.T) {
 					i := r.IntN(len(fleet))
 					if r.IntN(4) == 0 {
 						succeed(t, fleet[i].Close(ctx))
+						fleet[i].stage.disconnect()
 						fleet[i] = start()
 					}
 					if found := fleet[i].get(t, "k"); found.Source == cache.FromLoader || time.Now().After(at) {

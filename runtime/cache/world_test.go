@@ -66,12 +66,13 @@ func (w *world) options(change ...func(*cache.Options)) (cache.Options, *stage) 
 	}
 	client := l1.Open(l1.Options{Addresses: []string{"embedded"}, Dial: dial, Logger: w.log})
 	feed := channel.Open(client, channel.Options{Logger: w.log})
-	w.t.Cleanup(func() {
+	disconnect := sync.OnceFunc(func() {
 		feed.Close()
 		client.Close()
 	})
+	w.t.Cleanup(disconnect)
 	node := entry.NewNodeID()
-	st := &stage{VersionedL1: client.Namespace("n", node)}
+	st := &stage{VersionedL1: client.Namespace("n", node), disconnect: disconnect}
 	o := cache.Options{Name: "n", L1: st, Feed: feed, Node: node, Loader: w.source, Logger: w.log,
 		Policy: policy.Policy{Codec: policy.String, TTLJitter: policy.NoJitter}}
 	for _, c := range change {
@@ -228,6 +229,8 @@ type stage struct {
 	after   map[string]func() // guarded by mu; once Redis has answered
 	counts  map[string]int    // guarded by mu
 	faults  map[string]error  // guarded by mu; by verb, instead of sending
+
+	disconnect func() // closes the instance's connections before the test ends
 }
 
 // state is the letter of the entry under a key, "" when there is none.
