@@ -285,6 +285,10 @@ func (h *Host) Close() error {
 	return err
 }
 
+// UndeliveredInvalidations returns an error if Close has saved invalidations that Redis did not accept. The error
+// names their namespaces and their directory, which must be kept until another Host has delivered them.
+func (h *Host) UndeliveredInvalidations() error { return h.registry.UndeliveredInvalidations() }
+
 // stopListening starts shutdown.timeout and waits for running requests. A second call does nothing.
 func (h *Host) stopListening() error {
 	if !h.lifecycle.Drain(h.registry.View().Config.Shutdown.Timeout) {

@@ -23,7 +23,7 @@ machine can see arguments. Put ~--~ before a key or a value that starts with a d
 | 0 | Success. |
 | 1 | The command failed, or found nothing. |
 | 2 | The command line is invalid. |
-| 69 | A service that the command needs cannot be reached. |
+| 69 | A service that the command needs cannot be reached. After a shutdown, it means that [queued invalidations](redis.md#queued-invalidations) are saved but not delivered. |
 | 78 | The configuration is invalid. |
 | 128 + n | The signal n ended the command. |
 `

@@ -73,10 +73,14 @@ func (s logFlags) serve(ctx context.Context, io *streams, load func() (*config.C
 	case err != nil:
 		return openFailed(ctx, err)
 	}
-	if err = errors.Join(h.Run(ctx), h.Close()); err == nil {
-		log.Info("stopped")
+	if err = errors.Join(h.Run(ctx), h.Close()); err != nil {
+		return errors.Join(err, h.UndeliveredInvalidations())
 	}
-	return err
+	log.Info("stopped")
+	if err := h.UndeliveredInvalidations(); err != nil {
+		return &exit{exitUnavailable, err}
+	}
+	return nil
 }
 
 // lastLines bounds what is left of the log at the end.

@@ -49,11 +49,12 @@ type spool struct {
 	known    map[string]bool          // guarded by mu; the paths that this process has written or read
 	restored map[cache.Backlog]string // guarded by mu; the undelivered ones from files, with their storage names
 	lost     map[string]bool          // guarded by mu; the qualified names of the namespaces that lost any
-	left     bool                     // guarded by mu; a saved queue was not delivered
+	saved    map[string]bool          // guarded by mu; those of the namespaces whose files were not delivered
 }
 
 func newSpool(service *Registry) *spool {
-	return &spool{service: service, known: map[string]bool{}, restored: map[cache.Backlog]string{}, lost: map[string]bool{}}
+	return &spool{service: service, known: map[string]bool{}, restored: map[cache.Backlog]string{},
+		lost: map[string]bool{}, saved: map[string]bool{}}
 }
 
 // spoolDir returns "" if there is no directory. Each keyspace has its own, so that no instance delivers a file to
@@ -136,11 +137,10 @@ func (s *spool) deliver(ctx context.Context, q *spooled) {
 		s.lost[nsname.Parse(q.name).String()] = true
 		return
 	}
-	log.Warn("invalidations saved; the next instance that uses this directory delivers them; "+
-		"if none will, and the others have not lost Redis too, run invalidate-all on this namespace", "directory", s.dir())
+	log.Warn("invalidations saved; the next instance that uses this directory delivers them", "directory", s.dir())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.left = true
+	s.saved[nsname.Parse(q.name).String()] = true
 }
 
 func (s *spool) remove(paths []string) {
@@ -279,7 +279,7 @@ func (r *Registry) QueueOutcome() membership.Queue {
 	switch {
 	case len(r.spool.lost) > 0:
 		return membership.Lost
-	case r.spool.left:
+	case len(r.spool.saved) > 0:
 		return membership.Saved
 	}
 	return membership.Delivered
@@ -293,5 +293,19 @@ func (r *Registry) LostInvalidations() error {
 		return nil
 	}
 	return fmt.Errorf("queued invalidations were neither delivered nor saved; "+
-		"when Redis has recovered, run invalidate-all on: %s", strings.Join(slices.Sorted(maps.Keys(r.spool.lost)), ", "))
+		"when Redis has recovered, run invalidate-all on: %s", joinNames(r.spool.lost))
 }
+
+// UndeliveredInvalidations returns an error if Close has left queued invalidations to the next instance.
+func (r *Registry) UndeliveredInvalidations() error {
+	dir := r.spool.dir()
+	r.spool.mu.Lock()
+	defer r.spool.mu.Unlock()
+	if len(r.spool.saved) == 0 {
+		return nil
+	}
+	return fmt.Errorf("queued invalidations are saved in %s, because Redis did not accept them; "+
+		"start this instance again to deliver them, or else run invalidate-all on: %s", dir, joinNames(r.spool.saved))
+}
+
+func joinNames(set map[string]bool) string { return strings.Join(slices.Sorted(maps.Keys(set)), ", ") }

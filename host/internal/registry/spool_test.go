@@ -202,6 +202,9 @@ func TestQueuedInvalidationsSurviveARestart(t *testing.T) {
 					if err := first.LostInvalidations(); err != nil {
 						f.Error(err)
 					}
+					if err := first.UndeliveredInvalidations(); err == nil || !strings.HasSuffix(err.Error(), "on: "+name) {
+						f.Errorf("the saved queue is reported as %v", err)
+					}
 					time.Sleep(delivered) // the other instance reconnects
 					second := f.start(items)
 					defer second.stop()

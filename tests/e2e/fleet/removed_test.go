@@ -54,7 +54,10 @@ func testRemovedDuringAnOutage(t *testing.T, binary string) {
 		return strings.Contains(servicetest.Do(t, removed.Admin, "GET /readyz?verbose", "").Body, "invalidations are pending")
 	})
 	removed.Signal(t, syscall.SIGTERM)
-	removed.Wait()
+	if code := removed.Wait(); code != servicetest.ExitUndelivered {
+		t.Errorf("the exit code is %d", code)
+	}
+	wantContains(t, "log", removed.Log(), "or else run invalidate-all on: n\n")
 	link.Restore()
 
 	servicetest.Eventually(t, "the old value is back", func() bool { return statusOf(staying, "GET") == http.StatusOK })

@@ -66,6 +66,7 @@ type Process struct {
 	process *os.Process
 	exited  chan struct{}
 	killed  atomic.Bool
+	code    int // set before exited is closed
 	stopped sync.Once
 	log     capture.Buffer
 }
@@ -84,8 +85,14 @@ func (p *Process) Signal(t testing.TB, signal os.Signal) {
 	}
 }
 
-// Wait blocks until the instance has exited.
-func (p *Process) Wait() { <-p.exited }
+// Wait blocks until the instance has exited, and returns its exit code.
+func (p *Process) Wait() int {
+	<-p.exited
+	return p.code
+}
+
+// ExitUndelivered is the exit code of an instance that has saved its queued invalidations.
+const ExitUndelivered = 69
 
 // Kill crashes the instance and waits until it has exited.
 func (p *Process) Kill() {
@@ -140,7 +147,10 @@ func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 	p.process = cmd.Process
 	go func() {
 		defer close(exited)
-		if err := cmd.Wait(); err != nil && !p.killed.Load() {
+		err := cmd.Wait()
+		p.code = cmd.ProcessState.ExitCode()
+		hasSaved := p.code == ExitUndelivered && strings.Contains(p.Log(), "queued invalidations are saved")
+		if err != nil && !p.killed.Load() && !hasSaved {
 			t.Errorf("%s: %v", cmd, err)
 		}
 	}()
