@@ -99,7 +99,7 @@ func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *h
 	maps.Copy(header, req.Header)
 	maps.Copy(header, own.header)
 	req.Header = header
-	if len(own.mask) == 0 {
+	if len(own.mask) == 0 && !f.watched.hasValidToken() {
 		return f.forward(ctx, req, target)
 	}
 	if method := strings.ToUpper(req.Method); method == http.MethodTrace || method == "TRACK" { // their purpose is an echo

@@ -46,6 +46,25 @@ func TestTokensStayHiddenAfterAReload(t *testing.T) {
 	})
 }
 
+func TestForwardHidesTheTokenOfARemovedSecret(t *testing.T) {
+	for _, headers := range []map[string]string{nil, {"X-Plain": "text"}} {
+		withFirstToken(t, func(w *oauthWorld, config FetchConfig) {
+			config.Secrets = nil
+			config.ForwardHeaders = headers
+			w.valid[""] = time.Now().Add(time.Hour) // the API needs no token any more
+			echo := &http.Request{Method: http.MethodPost, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("a token-1"))}
+			resp, err := newFetcher(w.T, config).Forward(w.Context(), echo, "/")
+			if err != nil {
+				w.Fatal(err)
+			}
+			defer func() { _ = resp.Body.Close() }()
+			if body, err := io.ReadAll(resp.Body); string(body) != "a *******" {
+				w.Errorf("with the headers %v: %q, %v", headers, body, err)
+			}
+		})
+	}
+}
+
 func TestReloadKeepsOnlyATokenFromTheSameSettings(t *testing.T) {
 	for name, test := range map[string]struct {
 		change   func(*FetchConfig)

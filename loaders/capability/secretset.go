@@ -46,6 +46,11 @@ func (set *secretSet) current() watchState {
 	return set.state
 }
 
+// hasValidToken reports whether the owner has an unexpired token, even if a reload has removed its secret.
+func (set *secretSet) hasValidToken() bool {
+	return slices.ContainsFunc(issuedTokens.of(set.owner), func(t *issuedToken) bool { return !t.isExpired() })
+}
+
 func (set *secretSet) addIssuedTokens() {
 	issued := issuedTokens.of(set.owner)
 	if len(issued) == 0 || issued[len(issued)-1] == set.newest {
