@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -183,6 +184,7 @@ func followRollout(ctx context.Context, api *apiClient, namespace string, versio
 		}
 	}
 	obstacle := "the service did not answer"
+	unswitched := map[string]bool{} // by their last reports
 	for {
 		switch status, err := api.deployments(ctx, namespace); {
 		case ctx.Err() != nil:
@@ -195,8 +197,10 @@ func followRollout(ctx context.Context, api *apiClient, namespace string, versio
 			var behind []string
 			for _, i := range status.Instances {
 				if i.Version == version && i.Current {
+					delete(unswitched, i.name())
 					continue
 				}
+				unswitched[i.name()] = true
 				behind = append(behind, i.name()+" "+i.state())
 				if i.Error != "" {
 					once(i.name() + " " + i.state())
@@ -204,6 +208,9 @@ func followRollout(ctx context.Context, api *apiClient, namespace string, versio
 			}
 			once(status.progress(len(behind)))
 			if len(behind) == 0 {
+				for _, name := range slices.Sorted(maps.Keys(unswitched)) {
+					once("warning: " + name + " stopped reporting before it switched; if it has lost Redis, it still runs the old code")
+				}
 				for _, name := range status.Absent {
 					once("warning: " + name + " " + absentState)
 				}
