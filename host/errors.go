@@ -5,6 +5,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/service/backend"
 	"github.com/cocache/cocache/host/internal/service/reload"
@@ -24,6 +25,9 @@ var (
 	ErrReplication = replication.ErrUnavailable
 	// ErrPeer means that CheckPeers cannot reach a peer.
 	ErrPeer = region.ErrUnavailable
+	// ErrUndelivered means that a closed Host, or an Open that failed, has left invalidations on disk. The error names
+	// their namespaces and their directory, which must be kept until another Host has delivered them.
+	ErrUndelivered = registry.ErrUndelivered
 )
 
 // UnreadError means that the configuration file cannot be read.

@@ -113,7 +113,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	defer context.AfterFunc(ctx, h.lifecycle.Stop)()
 	h.listeners.Serve(h.handlers) // probes are answered while the loaders are compiled
 	if err := h.reloader.Start(cfg); err != nil {
-		return nil, errors.Join(exportError(err), h.Close())
+		return nil, errors.Join(exportError(err), h.Close(), h.UndeliveredInvalidations())
 	}
 	if !cfg.Redis.Embedded() {
 		h.member = membership.Join(membership.Options{ID: h.roster.Self().ID, Redis: h.backend.Redis, Dir: h.registry.SpoolDir,
@@ -285,8 +285,7 @@ func (h *Host) Close() error {
 	return err
 }
 
-// UndeliveredInvalidations returns an error if Close has saved invalidations that Redis did not accept. The error
-// names their namespaces and their directory, which must be kept until another Host has delivered them.
+// UndeliveredInvalidations returns ErrUndelivered if Close has left saved invalidations, and otherwise nil.
 func (h *Host) UndeliveredInvalidations() error { return h.registry.UndeliveredInvalidations() }
 
 // stopListening starts shutdown.timeout and waits for running requests. A second call does nothing.

@@ -69,6 +69,9 @@ func (s logFlags) serve(ctx context.Context, io *streams, load func() (*config.C
 	switch {
 	case errors.Is(err, host.ErrEnding):
 		log.Info("stopped during startup")
+		if errors.Is(err, host.ErrUndelivered) {
+			return &exit{exitUnavailable, err}
+		}
 		return nil
 	case err != nil:
 		return openFailed(ctx, err)

@@ -29,6 +29,15 @@ func (c *Client) monitorFailovers() {
 // The service needs it; applications do not.
 func (c *Client) Outages() uint64 { return c.redis.Outages() }
 
+// Primaries returns a word that changes when a primary is restarted or replaced, and whether all primaries answer.
+// The word is "" until one has answered, and for a server in this process. The service needs it; applications do not.
+func (c *Client) Primaries() (digest string, isVerified bool) {
+	if c.monitor == nil {
+		return "", false
+	}
+	return c.monitor.Primaries()
+}
+
 // SweepAll invalidates all caches within a second, as after a failover that has lost unknown writes. It reports false
 // if Options.AfterFailover forbids that, or the server is in this process. The service needs it; applications do not.
 func (c *Client) SweepAll(ctx context.Context) (swept bool) {

@@ -178,24 +178,31 @@ func (s *spool) start(cfg *config.Config) {
 }
 
 func (s *spool) restoreAll(cfg *config.Config) error {
-	dir := spoolDir(cfg)
+	byName, err := listQueues(spoolDir(cfg))
+	for name, paths := range byName {
+		if paths = slices.DeleteFunc(paths, func(path string) bool { return !s.claim(path) }); len(paths) > 0 {
+			s.restore(cfg, name, paths)
+		}
+	}
+	return err
+}
+
+// listQueues returns the paths of the saved queues by their storage names.
+func listQueues(dir string) (map[string][]string, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return nil
+		return nil, nil
 	}
 	byName := map[string][]string{}
 	for _, e := range entries {
 		base, isQueue := strings.CutSuffix(e.Name(), spoolSuffix)
 		_, name, _ := strings.Cut(base, ".")
 		// A colon or an exclamation mark would lead into the Redis keys of somebody else.
-		if path := filepath.Join(dir, e.Name()); isQueue && name != "" && !strings.ContainsAny(name, ":!") && s.claim(path) {
-			byName[name] = append(byName[name], path)
+		if isQueue && name != "" && !strings.ContainsAny(name, ":!") {
+			byName[name] = append(byName[name], filepath.Join(dir, e.Name()))
 		}
 	}
-	for name, paths := range byName {
-		s.restore(cfg, name, paths)
-	}
-	return err
+	return byName, err
 }
 
 // restore delivers the files of one namespace, which need not be open or defined.
@@ -296,16 +303,24 @@ func (r *Registry) LostInvalidations() error {
 		"when Redis has recovered, run invalidate-all on: %s", joinNames(r.spool.lost))
 }
 
-// UndeliveredInvalidations returns an error if Close has left queued invalidations to the next instance.
+// ErrUndelivered means that queued invalidations are left to the next instance.
+var ErrUndelivered = errors.New("queued invalidations are saved")
+
+// UndeliveredInvalidations returns ErrUndelivered if Close has left a saved queue, also one that it never restored.
 func (r *Registry) UndeliveredInvalidations() error {
 	dir := r.spool.dir()
+	onDisk, _ := listQueues(dir) // saved has those that this instance has tried to deliver
 	r.spool.mu.Lock()
 	defer r.spool.mu.Unlock()
-	if len(r.spool.saved) == 0 {
+	names := maps.Clone(r.spool.saved)
+	for name := range onDisk {
+		names[nsname.Parse(name).String()] = true
+	}
+	if len(names) == 0 {
 		return nil
 	}
-	return fmt.Errorf("queued invalidations are saved in %s, because Redis did not accept them; "+
-		"start this instance again to deliver them, or else run invalidate-all on: %s", dir, joinNames(r.spool.saved))
+	return fmt.Errorf("%w in %s, because Redis did not accept them; start this instance again to deliver them, "+
+		"or else run invalidate-all on: %s", ErrUndelivered, dir, joinNames(names))
 }
 
 func joinNames(set map[string]bool) string { return strings.Join(slices.Sorted(maps.Keys(set)), ", ") }

@@ -218,6 +218,24 @@ func TestQueuedInvalidationsSurviveARestart(t *testing.T) {
 	}
 }
 
+func TestInstanceThatNeverStartsReportsSavedInvalidations(t *testing.T) {
+	withRestarts(t, func(f restarts) {
+		f.saved("items")
+		own := f.fixture
+		own.dir = f.state
+		unstarted := New(f.Context(), own.config(items), f.opts)
+		if err := errors.Join(unstarted.Close(), unstarted.UndeliveredInvalidations()); !errors.Is(err, ErrUndelivered) {
+			f.Errorf("before the delivery: %v", err)
+		}
+		in := f.start(items)
+		f.wantDelivery("items")
+		in.stop()
+		if err := in.UndeliveredInvalidations(); err != nil {
+			f.Errorf("after the delivery: %v", err)
+		}
+	})
+}
+
 func TestSavedInvalidationsNeedNoOpenNamespace(t *testing.T) {
 	for _, name := range []string{"items", "shop/items"} {
 		withRestarts(t, func(f restarts) {

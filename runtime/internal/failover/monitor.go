@@ -11,8 +11,13 @@ package failover
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"log/slog"
+	"maps"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/wait"
@@ -48,11 +53,37 @@ type Monitor struct {
 	// SweepTransient invalidates the caches that may be closed. It keeps trying after a failure.
 	SweepTransient func(context.Context)
 
+	primaries atomic.Pointer[primaries] // nil until one has answered
+
 	// The rest belongs to the goroutine of Run.
 	detector    detector
 	conn        *transport.Conn // of the last check
 	disconnects uint64          // of conn, at that time
 	warned      bool            // of a server that does not identify itself
+}
+
+type primaries struct {
+	digest     string
+	isVerified bool
+}
+
+// Primaries returns a word that changes with any primary's history of writes, or "" until a primary has answered.
+// A change shows only after its loss was reported. isVerified means that all primaries answered the last check.
+// It may be called beside Run.
+func (m *Monitor) Primaries() (digest string, isVerified bool) {
+	if p := m.primaries.Load(); p != nil {
+		return p.digest, p.isVerified
+	}
+	return "", false
+}
+
+// publishPrimaries follows a check that began at the given time.
+func (m *Monitor) publishPrimaries(began time.Time) {
+	if m.primaries.Load() == nil && len(m.detector.available) == 0 {
+		return
+	}
+	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(maps.Keys(m.detector.histories)), " ")))
+	m.primaries.Store(&primaries{hex.EncodeToString(sum[:8]), !m.detector.verified.Before(began)})
 }
 
 // Run checks the primaries until ctx ends.
@@ -64,8 +95,10 @@ func (m *Monitor) Run(ctx context.Context) {
 	}
 	m.conn = m.Redis.Conn()
 	for {
+		began := time.Now()
 		m.check(ctx)
 		m.Memory.repeatDue(ctx)
+		m.publishPrimaries(began)
 		if !wait.Sleep(ctx, minCheckInterval) {
 			return
 		}

@@ -44,6 +44,7 @@ func TestFleet(t *testing.T) {
 		"tenant's handler": func(t *testing.T) { testTenantsHandler(t, binary) },
 		"type conflict":    func(t *testing.T) { testTypeConflict(t, binary) },
 		"removed instance": func(t *testing.T) { testRemovedDuringAnOutage(t, binary) },
+		"both restarted":   func(t *testing.T) { testRestartedWithRedis(t, binary) },
 		"killed writer":    func(t *testing.T) { testKilledPrefixWriter(t, binary) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -67,3 +67,29 @@ func testRemovedDuringAnOutage(t *testing.T, binary string) {
 	servicetest.Eventually(t, "the old value is gone", func() bool { return statusOf(staying, "GET") == http.StatusNotFound })
 	wantContains(t, "log", staying.Log(), "may have ended with queued invalidations; sweeping caches")
 }
+
+// Redis loses an invalidation in a crash, and the only instance that remembers it stops before Redis returns.
+func testRestartedWithRedis(t *testing.T, binary string) {
+	const key = " /v1/namespaces/n/keys/k"
+	redis := redistest.Start(t)
+	dir := t.TempDir()
+	shell := servicetest.Shell{Env: []string{"REDIS=" + redis.Addr, "STATE_DIRECTORY=" + dir}}
+	config := servicetest.WriteFile(t, dir, "config.yaml", removedConfig)
+	first := shell.Start(t, binary, config)
+	servicetest.Do(t, first.HTTP, "PUT"+key, `"old"`)
+	redis.Await(t, "v1 ", "GET", "cocache:{}!members")
+	redis.Do(t, "SAVE")
+	servicetest.Do(t, first.HTTP, "DELETE"+key, "")
+	redis.Kill(t)
+	first.Signal(t, syscall.SIGTERM)
+	first.Wait()
+	redis.Restart(t)
+	if redis.Do(t, "EXISTS", "cocache:{}n:k") != ":1\r\n" {
+		t.Fatal("the old value has not returned to Redis")
+	}
+
+	second := shell.Start(t, binary, config)
+	servicetest.Eventually(t, "the old value is gone", func() bool {
+		return servicetest.Do(t, second.HTTP, "GET"+key, "").Status == http.StatusNotFound
+	})
+}

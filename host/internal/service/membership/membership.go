@@ -7,11 +7,14 @@
 //  3. A renewal removes the deadline. So does the next instance that uses the same directory, because it
 //     delivers the saved queue.
 //  4. The instance that finds a deadline passed sweeps its caches, and so do those with another configuration.
+//  5. A new primary may lack writes that only their instance remembered. A replacement therefore sweeps if the
+//     primaries are not its predecessor's. Any new instance counts it as an outage if they are not the newest line's.
 //
 // A crash without an outage causes no sweep, unless Options.SuspectAll is set.
 package membership
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -35,12 +38,17 @@ const (
 	grace = 3 * renewInterval
 	// retention is how long the line of an instance that has crashed is kept, and so the longest outage.
 	retention = 7 * 24 * time.Hour
+	// A new instance looks for Redis every joinInterval, and counts a wait of joinPatience as an outage.
+	joinInterval = 50 * time.Millisecond
+	joinPatience = time.Second
 	// leaveTimeout bounds the delay that an unreachable Redis adds to a shutdown.
 	leaveTimeout = 200 * time.Millisecond
 
-	// markerSuffix ends the name of the empty file by which an instance asks to be replaced.
-	markerSuffix = ".stopped"
-	// none is the script's word for no instance, and for no renewal.
+	// markerSuffix ends the name of the file by which an instance asks to be replaced. The file has markerVersion
+	// and the digest of the instance's primaries.
+	markerSuffix  = ".stopped"
+	markerVersion = "v1 "
+	// none is the script's word for no instance, no renewal and no primaries.
 	none = "0"
 )
 
@@ -60,6 +68,7 @@ var renewScript = l1.NewRecordScript("membership", renewSource)
 type Redis interface {
 	records.Redis
 	Outages() uint64
+	Primaries() (digest string, isVerified bool)
 	SweepAll(ctx context.Context) (swept bool)
 }
 
@@ -83,27 +92,42 @@ type Member struct {
 	running sync.WaitGroup
 
 	// The rest belongs to the goroutine that renews, and then to Leave.
-	replaced []string // the instances whose markers this one has taken, and whose lines it has yet to remove
-	renewed  string   // Redis's time at the last renewal
-	outages  uint64   // their count before it
-	failed   bool     // the last attempt
-	swept    string   // the vanished instance for which the caches were swept after it
+	replaced  []marker // that this instance has taken, and whose lines it has yet to remove
+	primaries string   // their latest digest while the caches were open
+	renewed   string   // Redis's time at the last renewal
+	outages   uint64   // their count before it
+	failed    bool     // the last attempt
+	swept     string   // the vanished instance for which the caches were swept after it
 }
+
+type marker struct{ id, primaries string }
 
 // Join starts to renew. The saved queues must have been restored. The caller must call Leave.
 func Join(o Options) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Member{opts: o, cancel: cancel, renewed: none, swept: none}
 	m.running.Go(func() {
-		for m.renew(ctx); wait.Sleep(ctx, renewInterval); {
+		defer m.readPrimaries()
+		m.takeMarkers()
+		for began := time.Now(); !m.readPrimaries() && wait.Sleep(ctx, joinInterval); {
+			m.failed = time.Since(began) >= joinPatience
+		}
+		for ; ctx.Err() == nil; wait.Sleep(ctx, renewInterval) {
 			m.renew(ctx)
 		}
 	})
 	return m
 }
 
+func (m *Member) readPrimaries() (isKnown bool) {
+	digest, _ := m.opts.Redis.Primaries()
+	m.primaries = cmp.Or(digest, none)
+	return digest != ""
+}
+
 func (m *Member) renew(ctx context.Context) {
 	m.takeMarkers()
+	m.readPrimaries()
 	vanished, err := m.send(ctx, renew)
 	if err != nil {
 		return // the status reports the state of Redis
@@ -126,8 +150,12 @@ func (m *Member) send(ctx context.Context, action string) (vanished string, _ er
 	if m.failed || outages != m.outages || m.opts.SuspectAll {
 		lastBeforeOutage = m.renewed
 	}
-	args := []string{m.opts.ID, m.opts.ConfigDigest(), action, m.swept, lastBeforeOutage, seconds(grace), seconds(retention)}
-	reply, err := m.opts.Redis.Eval(ctx, renewScript, records.Members.Key(), append(args, m.replaced...)...)
+	args := []string{m.opts.ID, m.opts.ConfigDigest(), m.primaries, action, m.swept, lastBeforeOutage,
+		seconds(grace), seconds(retention)}
+	for _, old := range m.replaced {
+		args = append(args, old.id, old.primaries)
+	}
+	reply, err := m.opts.Redis.Eval(ctx, renewScript, records.Members.Key(), args...)
 	if err == nil && len(reply) != 2 {
 		err = fmt.Errorf("update the membership: unexpected reply %q", reply)
 	}
@@ -166,6 +194,9 @@ func (m *Member) Leave(q Queue) {
 		return
 	}
 	m.Stop()
+	if digest, isVerified := m.opts.Redis.Primaries(); m.renewed != none && (!isVerified || digest != m.primaries) {
+		q = max(q, Saved) // Redis may lose what it has accepted, and closed caches cannot repair that
+	}
 	action := leave
 	if q != Delivered {
 		action = abandon
@@ -180,10 +211,10 @@ func (m *Member) Leave(q Queue) {
 	}
 	stopped := m.replaced
 	if q == Saved || err != nil && m.renewed != none {
-		stopped = append(stopped, m.opts.ID)
+		stopped = append(stopped, marker{m.opts.ID, m.primaries})
 	}
-	for _, id := range stopped {
-		_ = records.WriteFile(dir, id+markerSuffix, nil) // without it, the others sweep
+	for _, old := range stopped {
+		_ = records.WriteFile(dir, old.id+markerSuffix, []byte(markerVersion+old.primaries)) // without it, the others sweep
 	}
 }
 
@@ -195,8 +226,10 @@ func (m *Member) takeMarkers() {
 	}
 	names, _ := fs.Glob(os.DirFS(dir), "*"+markerSuffix) // the pattern is valid
 	for _, name := range names {
+		content, _ := os.ReadFile(filepath.Join(dir, name)) // anything but the current digest causes a sweep
 		if os.Remove(filepath.Join(dir, name)) == nil {
-			m.replaced = append(m.replaced, strings.TrimSuffix(name, markerSuffix))
+			primaries := strings.TrimPrefix(string(content), markerVersion)
+			m.replaced = append(m.replaced, marker{strings.TrimSuffix(name, markerSuffix), primaries})
 		}
 	}
 }

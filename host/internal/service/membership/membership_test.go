@@ -3,6 +3,7 @@ package membership_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"sync/atomic"
@@ -24,10 +25,12 @@ const (
 
 type fleet struct {
 	*testing.T
-	redis      *l1.Client
-	isDown     atomic.Bool
-	suspectAll bool
-	config     string // of the instances that start
+	redis       *l1.Client
+	isDown      atomic.Bool
+	isShardDown atomic.Bool // another than that of the lines
+	failovers   atomic.Int64
+	suspectAll  bool
+	config      string // of the instances that start
 }
 
 func withFleet(t *testing.T, test func(f *fleet)) {
@@ -47,6 +50,7 @@ type instance struct {
 	isCutOff, losesReplies atomic.Bool
 	outages                atomic.Uint64
 	sweeps                 atomic.Int64
+	primaries              string // when it last reached Redis
 }
 
 func (f *fleet) start(id, dir string) *instance {
@@ -72,6 +76,14 @@ func (in *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, ar
 }
 
 func (in *instance) Outages() uint64 { return in.outages.Load() }
+
+func (in *instance) Primaries() (digest string, isVerified bool) {
+	if in.isCutOff.Load() || in.fleet.isDown.Load() {
+		return in.primaries, false
+	}
+	in.primaries = fmt.Sprint("p", in.fleet.failovers.Load())
+	return in.primaries, !in.fleet.isShardDown.Load()
+}
 
 func (in *instance) SweepAll(context.Context) bool {
 	in.sweeps.Add(1)
@@ -154,7 +166,7 @@ func TestOutageAloneCausesNoSweep(t *testing.T) {
 func TestNoLineStaysForever(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		key := records.Members.Key()
-		if err := records.Setter("set", 0)(f.Context(), f.redis, key, "v1 crashed config 1 0 0"); err != nil {
+		if err := records.Setter("set", 0)(f.Context(), f.redis, key, "v1 crashed config p0 1 0 0"); err != nil {
 			f.Fatal(err)
 		}
 		f.start("a", "").Leave(membership.Delivered)
@@ -286,5 +298,58 @@ func TestReplacementThatCrashesReplacesNobody(t *testing.T) {
 			last = f.start("c", dir)
 		})
 		f.wantSweeps(1, last)
+	})
+}
+
+// Only the stopped instance knew which invalidations the new primary may lack.
+func TestNextInstanceSweepsIfThePrimaryHasChanged(t *testing.T) {
+	for name, stop := range map[string]func(*fleet, *instance){
+		"outage": func(f *fleet, in *instance) {
+			f.outage(time.Second, func() { in.Leave(membership.Delivered) })
+			f.failovers.Add(1)
+		},
+		"outage of a shard": func(f *fleet, in *instance) {
+			f.isShardDown.Store(true)
+			in.Leave(membership.Delivered)
+			f.isShardDown.Store(false)
+			f.failovers.Add(1)
+		},
+		"failover after the caches have closed": func(f *fleet, in *instance) {
+			in.Stop()
+			f.failovers.Add(1)
+			in.Leave(membership.Delivered)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, func(f *fleet) {
+				dir := f.TempDir()
+				stop(f, f.start("a", dir))
+				f.outage(time.Second, func() { f.start("b", dir).Leave(membership.Delivered) })
+				next := f.start("c", dir)
+				if next.sweeps.Load() != 1 {
+					f.Error("the replacement has not swept at once")
+				}
+				f.wantSweeps(1, next)
+			})
+			withFleet(t, func(f *fleet) {
+				stop(f, f.start("a", ""))
+				f.wantSweeps(1, f.start("b", ""))
+			})
+		})
+	}
+}
+
+func TestObservedFailoverCausesNoSweep(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		dir := f.TempDir()
+		a := f.start("a", dir)
+		f.start("crashed", "").crash()
+		time.Sleep(settled)
+		f.failovers.Add(1)
+		f.wantSweeps(0, a)
+		b := f.start("b", "")
+		f.failovers.Add(1)
+		a.Leave(membership.Delivered)
+		f.wantSweeps(0, b, f.start("c", dir))
 	})
 }

@@ -1,35 +1,41 @@
 -- Renews or ends the membership of one instance, and decides which others have vanished.
 --
--- KEYS[1] has a line "v1 ID CONFIG SEEN DUE OWED" per instance. CONFIG is the digest of its configuration, and SEEN the
--- time of its last renewal, in seconds. It has vanished unless it renews by DUE. OWED is a vanished instance for which
--- it has yet to confirm a sweep. 0 means none.
+-- KEYS[1] has a line "v1 ID CONFIG PRIMARIES SEEN DUE OWED" per instance. CONFIG and PRIMARIES are the digests of its
+-- configuration and of Redis's primaries, and SEEN is the time of its last renewal, in seconds. It has vanished unless
+-- it renews by DUE. OWED is a vanished instance for which it has yet to confirm a sweep. 0 means none.
 --
--- ARGV ends with the IDs of the instances that the caller replaces. Returns the time, and the caller's OWED.
-local id, config, action, swept = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
-local outage = tonumber(ARGV[5]) -- nil, or the time of the caller's last renewal before an outage, or 0 if it had none
-local grace, retention = tonumber(ARGV[6]), tonumber(ARGV[7])
+-- ARGV ends with the ID and PRIMARIES of each instance that the caller replaces. Returns the time, and the caller's OWED.
+local id, config, primaries, action, swept = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+local outage = tonumber(ARGV[6]) -- nil, or the time of the caller's last renewal before an outage, or 0 if it had none
+local grace, retention = tonumber(ARGV[7]), tonumber(ARGV[8])
 local now = tonumber(redis.call('TIME')[1])
 
-local isOwn = {[id] = true}
-for i = 8, #ARGV do isOwn[ARGV[i]] = true end
+local isOwn, vanished = {[id] = true}, nil
+for i = 9, #ARGV, 2 do
+  isOwn[ARGV[i]] = true
+  if ARGV[i + 1] ~= '0' and ARGV[i + 1] ~= primaries then vanished = string.match(ARGV[i], '%w+') end
+end
 
-local own = {id = id, config = config, seen = now, due = 0, owed = '0'}
-local others, newest, inherited = {}, 0, nil
+local own = {id = id, config = config, primaries = primaries, seen = now, due = 0, owed = '0'}
+local others, newest, inherited = {}, {seen = 0}, nil
+local isNew = true
 local stored = redis.call('GET', KEYS[1]) or ''
-for name, digest, seen, due, owed in string.gmatch(stored, 'v1 (%w+) (%w*) (%d+) (%d+) (%w+)') do
-  local m = {id = name, config = digest, seen = tonumber(seen), due = tonumber(due), owed = owed}
+for name, digest, servers, seen, due, owed in string.gmatch(stored, 'v1 (%w+) (%w*) (%w+) (%d+) (%d+) (%w+)') do
+  local m = {id = name, config = digest, primaries = servers, seen = tonumber(seen), due = tonumber(due), owed = owed}
   if isOwn[name] then
+    isNew = false
     if owed ~= '0' and owed ~= swept then own.owed = owed end
     if name ~= id then inherited = math.min(inherited or now, m.seen) end -- it ended in an outage
   else
     others[#others + 1] = m
-    newest = math.max(newest, m.seen)
+    if m.seen > newest.seen then newest = m end
   end
 end
-if outage == 0 then outage = newest end
+if isNew and primaries ~= '0' and newest.primaries ~= primaries then outage = outage or 0 end
+if outage == 0 then outage = newest.seen end
 if inherited then outage = math.min(outage or now, inherited) end
 
-local members, vanished = {}, nil
+local members = {}
 for _, m in ipairs(others) do
   if outage and m.due == 0 and m.seen >= outage - grace then m.due = now + grace end
   if m.due ~= 0 and m.due <= now then
@@ -47,7 +53,7 @@ if action ~= 'leave' or own.owed ~= '0' then members[#members + 1] = own end
 local lines = {}
 for i, m in ipairs(members) do
   if vanished and m.config ~= config then m.owed = vanished end
-  lines[i] = string.format('v1 %s %s %.0f %.0f %s', m.id, m.config, m.seen, m.due, m.owed)
+  lines[i] = string.format('v1 %s %s %s %.0f %.0f %s', m.id, m.config, m.primaries, m.seen, m.due, m.owed)
 end
 if #lines == 0 then
   redis.call('DEL', KEYS[1])
