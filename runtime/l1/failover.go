@@ -17,7 +17,7 @@ type failoverObserver interface {
 // monitorFailovers starts to watch for lost writes.
 func (c *Client) monitorFailovers() {
 	m := &failover.Monitor{Redis: c.redis, Memory: c.recent, Mode: cmp.Or(failover.Mode(c.opts.AfterFailover), failover.Auto), Logger: c.opts.Logger,
-		SweepTransient: c.sweeper.sweepTransientCaches}
+		SweepTransient: c.sweeper.sweepTransientCaches, Requests: make(chan chan<- bool)}
 	if observer, ok := c.opts.Observer.(failoverObserver); ok {
 		m.OnLoss = observer.Failover
 	}
@@ -29,13 +29,19 @@ func (c *Client) monitorFailovers() {
 // The service needs it; applications do not.
 func (c *Client) Outages() uint64 { return c.redis.Outages() }
 
-// Primaries returns a word that changes when a primary is restarted or replaced, and whether all primaries answer.
-// The word is "" until one has answered, and for a server in this process. The service needs it; applications do not.
-func (c *Client) Primaries() (digest string, isVerified bool) {
+// Primaries returns a word that changes when a primary is restarted or replaced. It is "unknown" if Redis does not tell,
+// and "" before its first answer or for a server in this process. The service needs it; applications do not.
+func (c *Client) Primaries() string {
 	if c.monitor == nil {
-		return "", false
+		return ""
 	}
 	return c.monitor.Primaries()
+}
+
+// VerifyPrimaries reports whether all primaries answer now, in which case Primaries is current.
+// The service needs it; applications do not.
+func (c *Client) VerifyPrimaries(ctx context.Context) bool {
+	return c.monitor != nil && c.monitor.Verify(ctx)
 }
 
 // SweepAll invalidates all caches within a second, as after a failover that has lost unknown writes. It reports false

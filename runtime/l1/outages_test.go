@@ -2,8 +2,10 @@ package l1
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/tests/redistest"
 )
 
@@ -34,4 +36,21 @@ func TestOutagesGrowWhenWritesAreRefused(t *testing.T) {
 	if w.client.Outages() == before {
 		t.Error("the refusal does not count as an outage")
 	}
+}
+
+func TestPrimariesAreVerifiedByANewCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := embedded.New()
+		defer server.Close()
+		c := Open(Options{Addresses: []string{"embedded"}, Dial: server.Dial, AfterFailover: "auto", Logger: quiet})
+		defer c.Close()
+		time.Sleep(1500 * time.Millisecond)
+		if !c.VerifyPrimaries(t.Context()) || c.Primaries() != "unknown" {
+			t.Errorf("a server without an ID is not verified, or its digest is %q", c.Primaries())
+		}
+		server.Refuse("LOADING Redis is loading the dataset in memory")
+		if c.VerifyPrimaries(t.Context()) {
+			t.Error("the result of an earlier check was used")
+		}
+	})
 }

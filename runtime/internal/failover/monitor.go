@@ -11,12 +11,8 @@ package failover
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"log/slog"
-	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -52,6 +48,8 @@ type Monitor struct {
 	OnLoss func(sweep bool) // may be nil
 	// SweepTransient invalidates the caches that may be closed. It keeps trying after a failure.
 	SweepTransient func(context.Context)
+	// Requests carries the calls of Verify to Run, which answers each on its channel.
+	Requests chan chan<- bool
 
 	primaries atomic.Pointer[primaries] // nil until one has answered
 
@@ -62,30 +60,6 @@ type Monitor struct {
 	warned      bool            // of a server that does not identify itself
 }
 
-type primaries struct {
-	digest     string
-	isVerified bool
-}
-
-// Primaries returns a word that changes with any primary's history of writes, or "" until a primary has answered.
-// A change shows only after its loss was reported. isVerified means that all primaries answered the last check.
-// It may be called beside Run.
-func (m *Monitor) Primaries() (digest string, isVerified bool) {
-	if p := m.primaries.Load(); p != nil {
-		return p.digest, p.isVerified
-	}
-	return "", false
-}
-
-// publishPrimaries follows a check that began at the given time.
-func (m *Monitor) publishPrimaries(began time.Time) {
-	if m.primaries.Load() == nil && len(m.detector.available) == 0 {
-		return
-	}
-	sum := sha256.Sum256([]byte(strings.Join(slices.Sorted(maps.Keys(m.detector.histories)), " ")))
-	m.primaries.Store(&primaries{hex.EncodeToString(sum[:8]), !m.detector.verified.Before(began)})
-}
-
 // Run checks the primaries until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
 	select {
@@ -94,15 +68,22 @@ func (m *Monitor) Run(ctx context.Context) {
 		return
 	}
 	m.conn = m.Redis.Conn()
+	var answer chan<- bool
 	for {
 		began := time.Now()
 		m.check(ctx)
 		m.Memory.repeatDue(ctx)
-		m.publishPrimaries(began)
+		isComplete := !m.detector.verified.Before(began)
+		m.publishPrimaries(isComplete)
+		if answer != nil {
+			answer <- isComplete
+			answer = nil
+		}
 		if !wait.Sleep(ctx, minCheckInterval) {
 			return
 		}
 		select {
+		case answer = <-m.Requests:
 		case <-m.Redis.Changes():
 		case <-time.After(checkInterval - minCheckInterval):
 		case <-ctx.Done():

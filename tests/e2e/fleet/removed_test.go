@@ -65,7 +65,7 @@ func testRemovedDuringAnOutage(t *testing.T, binary string) {
 		return strings.Count(redis.Do(t, "GET", "cocache:{}!members"), " 0 0") == 1
 	})
 	servicetest.Eventually(t, "the old value is gone", func() bool { return statusOf(staying, "GET") == http.StatusNotFound })
-	wantContains(t, "log", staying.Log(), "may have ended with queued invalidations; sweeping caches")
+	wantContains(t, "log", staying.Log(), "of an instance that has ended; sweeping caches")
 }
 
 // Redis loses an invalidation in a crash, and the only instance that remembers it stops before Redis returns.

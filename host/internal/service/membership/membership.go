@@ -41,8 +41,9 @@ const (
 	// A new instance looks for Redis every joinInterval, and counts a wait of joinPatience as an outage.
 	joinInterval = 50 * time.Millisecond
 	joinPatience = time.Second
-	// leaveTimeout bounds the delay that an unreachable Redis adds to a shutdown.
-	leaveTimeout = 200 * time.Millisecond
+	// These bound the delay that an unreachable Redis adds to a shutdown.
+	verifyTimeout = time.Second
+	leaveTimeout  = 200 * time.Millisecond
 
 	// markerSuffix ends the name of the file by which an instance asks to be replaced. The file has markerVersion
 	// and the digest of the instance's primaries.
@@ -68,7 +69,8 @@ var renewScript = l1.NewRecordScript("membership", renewSource)
 type Redis interface {
 	records.Redis
 	Outages() uint64
-	Primaries() (digest string, isVerified bool)
+	Primaries() (digest string)
+	VerifyPrimaries(ctx context.Context) (allAnswer bool)
 	SweepAll(ctx context.Context) (swept bool)
 }
 
@@ -120,7 +122,7 @@ func Join(o Options) *Member {
 }
 
 func (m *Member) readPrimaries() (isKnown bool) {
-	digest, _ := m.opts.Redis.Primaries()
+	digest := m.opts.Redis.Primaries()
 	m.primaries = cmp.Or(digest, none)
 	return digest != ""
 }
@@ -136,9 +138,9 @@ func (m *Member) renew(ctx context.Context) {
 	switch {
 	case vanished == none:
 	case m.opts.Redis.SweepAll(ctx):
-		m.opts.Log.Warn("an instance may have ended with queued invalidations; sweeping caches", "vanished", vanished)
+		m.opts.Log.Warn("Redis may lack the invalidations of an instance that has ended; sweeping caches", "vanished", vanished)
 	default:
-		m.opts.Log.Warn("an instance may have ended with queued invalidations; run invalidate-all, "+
+		m.opts.Log.Warn("Redis may lack the invalidations of an instance that has ended; run invalidate-all, "+
 			"because redis.after-failover: repeat prevents a sweep", "vanished", vanished)
 	}
 }
@@ -194,7 +196,7 @@ func (m *Member) Leave(q Queue) {
 		return
 	}
 	m.Stop()
-	if digest, isVerified := m.opts.Redis.Primaries(); m.renewed != none && (!isVerified || digest != m.primaries) {
+	if m.renewed != none && !m.hasSamePrimaries() {
 		q = max(q, Saved) // Redis may lose what it has accepted, and closed caches cannot repair that
 	}
 	action := leave
@@ -216,6 +218,12 @@ func (m *Member) Leave(q Queue) {
 	for _, old := range stopped {
 		_ = records.WriteFile(dir, old.id+markerSuffix, []byte(markerVersion+old.primaries)) // without it, the others sweep
 	}
+}
+
+func (m *Member) hasSamePrimaries() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), verifyTimeout)
+	defer cancel()
+	return m.opts.Redis.VerifyPrimaries(ctx) && m.opts.Redis.Primaries() == m.primaries
 }
 
 // takeMarkers removes the markers at once, so that none is left if this instance crashes with a queue of its own.

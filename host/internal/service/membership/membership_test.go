@@ -1,6 +1,7 @@
 package membership_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ type fleet struct {
 	failovers   atomic.Int64
 	suspectAll  bool
 	config      string // of the instances that start
+	primaries   string // replaces their digest
 }
 
 func withFleet(t *testing.T, test func(f *fleet)) {
@@ -65,7 +67,7 @@ func (f *fleet) start(id, dir string) *instance {
 }
 
 func (in *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
-	if in.isCutOff.Load() || in.fleet.isDown.Load() {
+	if !in.isConnected() {
 		return nil, errors.New("connection refused")
 	}
 	reply, err := in.fleet.redis.Eval(ctx, s, key, args...)
@@ -77,12 +79,17 @@ func (in *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, ar
 
 func (in *instance) Outages() uint64 { return in.outages.Load() }
 
-func (in *instance) Primaries() (digest string, isVerified bool) {
-	if in.isCutOff.Load() || in.fleet.isDown.Load() {
-		return in.primaries, false
+func (in *instance) isConnected() bool { return !in.isCutOff.Load() && !in.fleet.isDown.Load() }
+
+func (in *instance) Primaries() string {
+	if in.isConnected() {
+		in.primaries = cmp.Or(in.fleet.primaries, fmt.Sprint("p", in.fleet.failovers.Load()))
 	}
-	in.primaries = fmt.Sprint("p", in.fleet.failovers.Load())
-	return in.primaries, !in.fleet.isShardDown.Load()
+	return in.primaries
+}
+
+func (in *instance) VerifyPrimaries(context.Context) bool {
+	return in.isConnected() && !in.fleet.isShardDown.Load()
 }
 
 func (in *instance) SweepAll(context.Context) bool {
@@ -351,5 +358,17 @@ func TestObservedFailoverCausesNoSweep(t *testing.T) {
 		f.failovers.Add(1)
 		a.Leave(membership.Delivered)
 		f.wantSweeps(0, b, f.start("c", dir))
+	})
+}
+
+func TestReplacementSweepsIfRedisDoesNotIdentifyItself(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		f.primaries = "unknown"
+		dir := f.TempDir()
+		f.start("a", dir).Leave(membership.Delivered)
+		b := f.start("b", dir)
+		f.wantSweeps(0, b)
+		f.outage(time.Second, func() { b.Leave(membership.Delivered) })
+		f.wantSweeps(1, f.start("c", dir))
 	})
 }

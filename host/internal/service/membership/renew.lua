@@ -13,7 +13,8 @@ local now = tonumber(redis.call('TIME')[1])
 local isOwn, vanished = {[id] = true}, nil
 for i = 9, #ARGV, 2 do
   isOwn[ARGV[i]] = true
-  if ARGV[i + 1] ~= '0' and ARGV[i + 1] ~= primaries then vanished = string.match(ARGV[i], '%w+') end
+  local theirs = ARGV[i + 1]
+  if theirs == 'unknown' or theirs ~= '0' and theirs ~= primaries then vanished = string.match(ARGV[i], '%w+') end
 end
 
 local own = {id = id, config = config, primaries = primaries, seen = now, due = 0, owed = '0'}
