@@ -1,7 +1,6 @@
 package deploy_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -40,6 +39,12 @@ func upgradeHealthyPods(in *installation) {
 	in.install(3)
 	in.set("image.tag=new")
 	in.await("new", "new", "new")
+	// The controller can stall if a set shrinks within minReadySeconds of a pod's readiness:
+	// https://github.com/kubernetes/kubernetes/issues/123918
+	in.until("all pods are available", func() bool {
+		status := in.statefulSet().Status
+		return status.UpdatedReplicas == 3 && status.AvailableReplicas == 3
+	})
 	in.set("replicas=2")
 	in.await("new", "new")
 	// Kubernetes records the time of readiness in whole seconds.
@@ -231,14 +236,21 @@ func (in *installation) await(states ...string) {
 	})
 }
 
+type setState struct {
+	Metadata struct{ Generation int }
+	Status   struct{ ObservedGeneration, UpdatedReplicas, AvailableReplicas int }
+}
+
+func (in *installation) statefulSet() setState {
+	path := "/apis/apps/v1/namespaces/" + in.namespace + "/statefulsets/cocache"
+	return servicetest.Decode[setState](in, in.cluster.request(in, "GET "+path, ""))
+}
+
 // wantStalled checks that the controller has seen the last change, and leaves the pods in the given states.
 func (in *installation) wantStalled(states ...string) {
 	in.Helper()
 	in.until("the controller has seen the change", func() bool {
-		set := servicetest.Decode[struct {
-			Metadata struct{ Generation json.Number }
-			Status   struct{ ObservedGeneration json.Number }
-		}](in, in.cluster.request(in, "GET /apis/apps/v1/namespaces/"+in.namespace+"/statefulsets/cocache", ""))
+		set := in.statefulSet()
 		return set.Metadata.Generation == set.Status.ObservedGeneration
 	})
 	in.await(states...)
