@@ -286,7 +286,7 @@ func TestReplacementKnowsOfTheOutage(t *testing.T) {
 	withFleet(t, func(f *fleet) {
 		dir := f.TempDir()
 		a, b := f.start("a", dir), f.start("b", f.TempDir())
-		f.outage(longOutage, func() {
+		f.outage(time.Second, func() {
 			a.Leave(membership.Delivered)
 			b.Leave(membership.Saved)
 		})
@@ -371,4 +371,64 @@ func TestReplacementSweepsIfRedisDoesNotIdentifyItself(t *testing.T) {
 		f.outage(time.Second, func() { b.Leave(membership.Delivered) })
 		f.wantSweeps(1, f.start("c", dir))
 	})
+}
+
+// snapshot returns a function that makes Redis lose all later changes of the lines.
+func (f *fleet) snapshot() (restore func()) {
+	key := records.Members.Key()
+	lines, err := records.Getter("get")(f.Context(), f.redis, key)
+	if err != nil {
+		f.Fatal(err)
+	}
+	return func() {
+		if err := records.Setter("set", 0)(f.Context(), f.redis, key, lines); err != nil {
+			f.Fatal(err)
+		}
+	}
+}
+
+func TestOthersSweepIfAReplicaLacksTheEndOfAnInstance(t *testing.T) {
+	for _, lag := range []time.Duration{time.Second, 25 * time.Second, 55 * time.Second} {
+		for _, detection := range []time.Duration{0, 10 * time.Second} { // a renewal can precede it
+			t.Run(fmt.Sprint("lag ", lag, " detected after ", detection), func(t *testing.T) {
+				withFleet(t, func(f *fleet) {
+					a, writer := f.start("a", ""), f.start("b", "")
+					restore := f.snapshot()
+					writer.Leave(membership.Delivered)
+					time.Sleep(lag)
+					restore()
+					time.Sleep(detection)
+					f.failovers.Add(1)
+					f.wantSweeps(1, a)
+				})
+			})
+		}
+		t.Run(fmt.Sprint("lag ", lag, " in a restart"), func(t *testing.T) {
+			withFleet(t, func(f *fleet) {
+				writer := f.start("a", "")
+				restore := f.snapshot()
+				writer.Leave(membership.Delivered)
+				next := f.start("b", "")
+				time.Sleep(lag)
+				restore()
+				next.outages.Add(1)
+				f.failovers.Add(1)
+				f.wantSweeps(1, next)
+			})
+		})
+	}
+}
+
+func TestSuspectAllSweepsIfRedisChangesWhileNoInstanceRuns(t *testing.T) {
+	for suspectAll, sweeps := range map[bool]int64{true: 1, false: 0} {
+		withFleet(t, func(f *fleet) {
+			f.suspectAll = suspectAll
+			f.start("a", "").Leave(membership.Delivered)
+			b := f.start("b", "")
+			f.wantSweeps(0, b)
+			b.Leave(membership.Delivered)
+			f.failovers.Add(1)
+			f.wantSweeps(sweeps, f.start("c", ""))
+		})
+	}
 }
