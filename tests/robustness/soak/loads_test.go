@@ -91,7 +91,11 @@ func revalidation(r round) {
 func originFailures(r round) {
 	key := r.key("outage", 5)
 	value := r.origin.change(key)
-	r.awaitValue(r.here, "outages/keys/"+key, value)
+	// A load that overlaps a reload of the configuration can answer without storing its value (I40).
+	r.await(r.here, "GET outages/keys/"+key, func(got servicetest.Response) bool {
+		status := got.Header.Get("Cache-Status")
+		return got.Body == value && strings.Contains(status, "; stored") && !strings.Contains(status, "stored=?0")
+	})
 	fail := func(w http.ResponseWriter, _ *http.Request) {
 		if r.n%4 < 2 {
 			panic(http.ErrAbortHandler) // closes the connection
