@@ -9,10 +9,9 @@
 //  4. The instance that finds a deadline passed sweeps its caches, and so do those with another configuration.
 //  5. A new primary may lack writes that only their instance remembered. A replacement therefore sweeps if the
 //     primaries are not its predecessor's. Any instance counts it as an outage if they are not those of its own line,
-//     or of the newest line if it has none.
+//     or of the newest line if it has none. So it does if its own line lacks a renewal.
 //
-// Only with Options.SuspectAll does a sweep follow a crash without an outage, or a restart of Redis after the whole
-// fleet has stopped. Such a restart cannot be told from the loss of all that a later instance wrote.
+// A crash without an outage causes no sweep, unless Options.SuspectAll is set.
 package membership
 
 import (
@@ -59,7 +58,6 @@ const (
 const (
 	renew   = "renew"
 	leave   = "leave"   // with an empty queue
-	retire  = "retire"  // the same, but the last instance leaves its primaries for the next one to compare
 	abandon = "abandon" // with a queue
 )
 
@@ -85,7 +83,7 @@ type Options struct {
 	ConfigDigest func() string
 	// Dir returns the directory of the saved queues, or "".
 	Dir func() string
-	// SuspectAll assumes a loss whenever an instance stops renewing, or the primaries change while none runs.
+	// SuspectAll treats every instance that stops renewing as if there had been an outage.
 	SuspectAll bool
 	Log        *slog.Logger
 }
@@ -205,8 +203,6 @@ func (m *Member) Leave(q Queue) {
 	action := leave
 	if q != Delivered {
 		action = abandon
-	} else if m.opts.SuspectAll {
-		action = retire
 	}
 	m.swept = none // the closing may have interrupted it
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)

@@ -418,17 +418,3 @@ func TestOthersSweepIfAReplicaLacksTheEndOfAnInstance(t *testing.T) {
 		})
 	}
 }
-
-func TestSuspectAllSweepsIfRedisChangesWhileNoInstanceRuns(t *testing.T) {
-	for suspectAll, sweeps := range map[bool]int64{true: 1, false: 0} {
-		withFleet(t, func(f *fleet) {
-			f.suspectAll = suspectAll
-			f.start("a", "").Leave(membership.Delivered)
-			b := f.start("b", "")
-			f.wantSweeps(0, b)
-			b.Leave(membership.Delivered)
-			f.failovers.Add(1)
-			f.wantSweeps(sweeps, f.start("c", ""))
-		})
-	}
-}

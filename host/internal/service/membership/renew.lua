@@ -3,7 +3,6 @@
 -- KEYS[1] has a line "v1 ID CONFIG PRIMARIES SEEN DUE OWED" per instance. CONFIG and PRIMARIES are the digests of its
 -- configuration and of Redis's primaries, and SEEN is the time of its last renewal, in seconds. It has vanished unless
 -- it renews by DUE. OWED is a vanished instance for which it has yet to confirm a sweep. 0 means none.
--- The ID 'last' stands for the last instance of a fleet that has ended.
 --
 -- ARGV ends with the ID and PRIMARIES of each instance that the caller replaces. Returns the time, and the caller's OWED.
 local id, config, primaries, action, swept = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
@@ -13,12 +12,12 @@ local now = tonumber(redis.call('TIME')[1])
 
 local outage -- nil, or the earliest time at which one may have begun
 local function noteOutage(time) outage = math.min(outage or now, time) end
-local function mayHaveChanged(theirs) return theirs == 'unknown' or theirs ~= '0' and theirs ~= primaries end
 
 local isOwn, vanished = {[id] = true}, nil
 for i = 9, #ARGV, 2 do
   isOwn[ARGV[i]] = true
-  if mayHaveChanged(ARGV[i + 1]) then vanished = string.match(ARGV[i], '%w+') end
+  local theirs = ARGV[i + 1]
+  if theirs == 'unknown' or theirs ~= '0' and theirs ~= primaries then vanished = string.match(ARGV[i], '%w+') end
 end
 
 local own = {id = id, config = config, primaries = primaries, seen = now, due = 0, owed = '0'}
@@ -32,9 +31,8 @@ for name, digest, servers, seen, due, owed in string.gmatch(stored, 'v1 (%w+) (%
     if owed ~= '0' and owed ~= swept then own.owed = owed end
     if name ~= id then noteOutage(m.seen) end -- it ended in an outage
     -- A replica that lacks the caller's last renewal also lacks what others wrote before they ended.
+    -- Half the grace is more than one interval between renewals, and less than two.
     if servers ~= primaries or m.seen < now - grace / 2 then noteOutage(m.seen) end
-  elseif name == 'last' then
-    if mayHaveChanged(servers) then vanished = name end
   else
     others[#others + 1] = m
     if m.seen > newest.seen then newest = m end
@@ -56,11 +54,7 @@ end
 -- The caller sweeps for all that have its namespaces. If it does not confirm that, it vanishes in its turn.
 own.owed = vanished or own.owed
 if action ~= 'renew' or own.owed ~= '0' then own.due = now + grace end
-if action == 'renew' or action == 'abandon' or own.owed ~= '0' then members[#members + 1] = own end
-if action == 'retire' and #members == 0 then
-  own.id = 'last'
-  members[1] = own
-end
+if action ~= 'leave' or own.owed ~= '0' then members[#members + 1] = own end
 
 local lines = {}
 for i, m in ipairs(members) do
