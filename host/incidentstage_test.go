@@ -24,8 +24,8 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/service/diagnosis"
-	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 )
 
 // scene is the configuration, the origin and the traffic of the namespace "shop". Each phase of an incident
@@ -163,7 +163,7 @@ func (s *stage) play(sc scene, length time.Duration) diagnosis.Report {
 			s.send(ctx, request)
 		})
 	}
-	viewer := fleet.Viewer{SeesAll: true, Detail: "shop", SeesKeys: func(string) bool { return true }}
+	viewer := fleetstats.Viewer{SeesAll: true, Detail: "shop", SeesKeys: func(string) bool { return true }}
 	viewer.NameOf = func(storage string) (string, bool) { return storage, true }
 	return s.host.operator.Diagnose(s.Context(), viewer, "shop")
 }

@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // answer sends a body of the operation's, or none.

@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"github.com/cocache/cocache/host/internal/service/diagnosis"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/problem"
 )
 
 // diagnoser is the part of a fleetService that explains incidents.
 type diagnoser interface {
-	Diagnose(ctx context.Context, viewer fleet.Viewer, storageName string) diagnosis.Report
-	Rank(ctx context.Context, viewer fleet.Viewer) diagnosis.Ranking
+	Diagnose(ctx context.Context, viewer fleetstats.Viewer, storageName string) diagnosis.Report
+	Rank(ctx context.Context, viewer fleetstats.Viewer) diagnosis.Ranking
 }
 
 func (c *call) diagnose(service fleetService) *problem.Problem {

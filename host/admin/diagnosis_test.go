@@ -4,16 +4,16 @@ import (
 	"context"
 
 	"github.com/cocache/cocache/host/internal/service/diagnosis"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 )
 
-func (*fake) Diagnose(_ context.Context, viewer fleet.Viewer, _ string) diagnosis.Report {
+func (*fake) Diagnose(_ context.Context, viewer fleetstats.Viewer, _ string) diagnosis.Report {
 	ns := new(diagnosis.Namespace)
 	ns.Name = viewer.Detail
 	ns.StartError = "out of memory"
 	return new(diagnosis.Service).Of(ns)
 }
 
-func (*fake) Rank(context.Context, fleet.Viewer) diagnosis.Ranking {
+func (*fake) Rank(context.Context, fleetstats.Viewer) diagnosis.Ranking {
 	return new(diagnosis.Service).Rank(nil)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/runtime/cache"
@@ -17,8 +17,8 @@ import (
 // fleetService is a Service that offers the operations in this file.
 type fleetService interface {
 	diagnoser
-	FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View
-	FleetHistory(ctx context.Context, viewer fleet.Viewer) fleet.Chart
+	FleetView(ctx context.Context, viewer fleetstats.Viewer) fleetstats.View
+	FleetHistory(ctx context.Context, viewer fleetstats.Viewer) fleetstats.Chart
 	Routes() []config.Route
 	InvalidateKey(ctx context.Context, storageName, key string) (cache.Invalidation, *problem.Problem)
 	Rollback(ctx context.Context, req deploy.Request, version uint64) (deploy.Deployment, error)
@@ -39,14 +39,14 @@ func notOffered() *problem.Problem {
 }
 
 type fleetAnswer struct {
-	fleet.View
+	fleetstats.View
 	Tenant string `json:"tenant,omitempty"` // that the token belongs to
 	// Scopes are those of a tenant's token, so that the page offers only what the token may do.
 	Scopes []tenant.Scope `json:"scopes,omitempty"`
 }
 
-func (c *call) viewer() fleet.Viewer {
-	return fleet.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"), SeesKeys: c.client.SeesKeys,
+func (c *call) viewer() fleetstats.Viewer {
+	return fleetstats.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"), SeesKeys: c.client.SeesKeys,
 		NameOf: func(storage string) (string, bool) {
 			return c.client.NameOf(storage), c.client.SeesQualified(nsname.Parse(storage).String())
 		}}

@@ -5,21 +5,21 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/deploy"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
 // These let TestAnswersAreAsTheDocumentSays check the fleet's operations. Package web tests them on real instances.
 
-func (f *fake) FleetView(context.Context, fleet.Viewer) fleet.View {
-	return fleet.View{Instances: []fleet.Instance{{Traffic: &fleet.Traffic{LoadLatency: new(fleet.Percentiles)}}},
-		Namespaces: []fleet.Namespace{{Description: fleet.Description{Deployment: new(fleet.Deployment)}, Instances: make([]fleet.Share, 1),
-			Origins: make([]fleet.Origin, 1)}}}
+func (f *fake) FleetView(context.Context, fleetstats.Viewer) fleetstats.View {
+	return fleetstats.View{Instances: []fleetstats.Instance{{Traffic: &fleetstats.Traffic{LoadLatency: new(fleetstats.Percentiles)}}},
+		Namespaces: []fleetstats.Namespace{{Description: fleetstats.Description{Deployment: new(fleetstats.Deployment)}, Instances: make([]fleetstats.Share, 1),
+			Origins: make([]fleetstats.Origin, 1)}}}
 }
 
-func (f *fake) FleetHistory(context.Context, fleet.Viewer) fleet.Chart {
-	return fleet.Chart{Minutes: []fleet.Point{{Reads: 1}}, Deployments: make([]fleet.Mark, 1), Changes: make([]fleet.ChangeMark, 1)}
+func (f *fake) FleetHistory(context.Context, fleetstats.Viewer) fleetstats.Chart {
+	return fleetstats.Chart{Minutes: []fleetstats.Point{{Reads: 1}}, Deployments: make([]fleetstats.Mark, 1), Changes: make([]fleetstats.ChangeMark, 1)}
 }
 
 func (f *fake) Routes() []config.Route { return []config.Route{{Path: "/users", Namespace: "users"}} }

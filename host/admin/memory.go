@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -19,7 +19,7 @@ type memoryService interface {
 type memoryAnswer struct {
 	// These three are only for a token that sees all namespaces. Redis is also nil if it is unknown.
 	Redis   *capacity.Memory         `json:"redis,omitempty"`
-	Local   *fleet.MemoryTier        `json:"local,omitempty"`
+	Local   *fleetstats.MemoryTier   `json:"local,omitempty"`
 	Tenants []capacity.TenantStorage `json:"tenants,omitempty"`
 
 	// Namespaces has the stored bytes of those in the fleet's view that have been measured.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/service/diagnosis"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	fleet "github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/tenants/purge"

@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/wasmhost/moduledir"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/moduledir"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/wasm"

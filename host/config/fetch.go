@@ -5,7 +5,7 @@ import (
 	"github.com/cocache/cocache/host/config/endpoint"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/loaders/capability"
 )
 

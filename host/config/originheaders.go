@@ -8,7 +8,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/internal/plan"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 // originSecrets returns the secrets that an http loader uses: in its headers, to get OAuth tokens, and for TLS. n is the loader.

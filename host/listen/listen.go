@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/internal/rawsocket"
+	"github.com/cocache/cocache/internal/net/rawsocket"
 	"github.com/cocache/cocache/runtime/notice"
 )
 

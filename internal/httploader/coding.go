@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 const identity = "identity"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dunglas/httpsfv"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 const absent time.Duration = -1

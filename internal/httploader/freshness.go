@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 func parseHeader(text string) http.Header {

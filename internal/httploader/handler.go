@@ -13,8 +13,8 @@ import (
 	"unsafe"
 
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 // urlForms are the forms of one path and query.

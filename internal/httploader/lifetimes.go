@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // Lifetimes replace those that the origin states.

@@ -22,8 +22,8 @@ import (
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/http1"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/http1"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

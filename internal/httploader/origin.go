@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cocache/cocache/internal/http1"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/http1"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 // Credentials says what a route does with the credentials of a GET or HEAD request.

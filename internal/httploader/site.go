@@ -14,7 +14,7 @@ import (
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // MaxVariants limits the variants of one URL, for anonymous requests and for each set of keyed credentials.

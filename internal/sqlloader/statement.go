@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/cocache/cocache/internal/sqltext"
+	"github.com/cocache/cocache/internal/postgres/sqltext"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
 )

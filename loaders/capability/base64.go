@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/cocache/cocache/internal/escapes"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/escapes"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/internal/lazy"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/cocache/cocache/internal/http1"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/http1"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // Forward sends req to the Fetcher's only origin, for a reverse proxy. target is the path and query,

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/http1"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/http1"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // forwardedHeaders are the headers to add, with their secrets filled in.

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // protoH2C in Request.Proto, which net/http ignores, makes the pool use HTTP/2 without TLS.

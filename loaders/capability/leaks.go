@@ -14,10 +14,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/cocache/cocache/internal/escapes"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/lazy"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/escapes"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/loaders/internal/contentcoding"
 	"github.com/cocache/cocache/loaders/redact"
 	"github.com/cocache/cocache/runtime/loader"

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/cocache/cocache/internal/escapes"
+	"github.com/cocache/cocache/internal/secret/escapes"
 )
 
 // maskedBody overwrites secrets with asterisks, so that the body keeps its length.

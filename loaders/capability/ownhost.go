@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/loaders/internal/weburl"
 )
 

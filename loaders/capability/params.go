@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/internal/lazy"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 var formStart = lazy.Regexp(`^[\w.%\[\]-]+=`)

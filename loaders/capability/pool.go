@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/internal/http1"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/http1"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 const (

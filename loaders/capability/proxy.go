@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // FetchProxy is an HTTP forward proxy. The allow list and the address rules apply

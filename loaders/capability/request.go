@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/escapes"
+	"github.com/cocache/cocache/internal/secret/escapes"
 )
 
 // searchChunk bounds the memory that the search in a whole body takes.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 // maxCredentials bounds Basic credentials with a secret, in bytes of Base64.

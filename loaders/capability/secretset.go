@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/loaders/redact"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/cocache/cocache/internal/rawsocket"
+	"github.com/cocache/cocache/internal/net/rawsocket"
 )
 
 // traffic counts the bytes on a Fetcher's connections, including headers and TLS.

@@ -24,7 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
@@ -35,7 +35,7 @@ import (
 	"github.com/cocache/cocache/runtime/internal/coherence"
 	"github.com/cocache/cocache/runtime/internal/entryrules"
 	"github.com/cocache/cocache/runtime/internal/limiter"
-	"github.com/cocache/cocache/runtime/internal/origin"
+	origin "github.com/cocache/cocache/runtime/internal/originguard"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/l2"

@@ -1,11 +1,11 @@
 package cache
 
-// This file tells the service's samples of keys about loads (package internal/keystats).
+// This file tells the service's samples of keys about loads (package internal/diagnosis/keystats).
 
 import (
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/httpvalue"
-	"github.com/cocache/cocache/internal/keystats"
 )
 
 // keyStatsOf returns nil unless the Observer follows keys.

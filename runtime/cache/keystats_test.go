@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/httpvalue"
-	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )

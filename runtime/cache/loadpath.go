@@ -27,7 +27,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l1"

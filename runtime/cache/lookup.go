@@ -3,7 +3,7 @@ package cache
 import (
 	"time"
 
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/policy"

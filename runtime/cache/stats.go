@@ -9,7 +9,7 @@ import (
 
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/internal/outbound"
+	"github.com/cocache/cocache/internal/net/outbound"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"

@@ -7,10 +7,10 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... examples/api internal/buffers internal/caller internal/cause internal/cgroup internal/dryrun internal/escapes internal/httpfield internal/invalidation internal/keytemplate internal/keytext internal/lazy internal/machinecode internal/memshare internal/moduledir internal/pgconnect internal/rawsocket internal/redislua internal/sqltext internal/storefull internal/toplevel internal/urlnorm internal/wait " +
+	"sdk/... examples/api internal/buffers internal/caller internal/diagnosis/cause internal/cgroup internal/dryrun internal/secret/escapes internal/net/httpfield internal/invalidation internal/keytemplate internal/diagnosis/keytext internal/lazy host/internal/wasmhost/machinecode internal/memshare host/internal/wasmhost/moduledir internal/postgres/pgconnect internal/net/rawsocket internal/redislua internal/postgres/sqltext internal/storefull internal/toplevel internal/net/urlnorm internal/wait " +
 		"runtime/members runtime/notice runtime/stack " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
-	"internal/outbound internal/placeholder runtime/stamp",
+	"internal/net/outbound internal/secret/placeholder runtime/stamp",
 
 	// The Redis transport: it knows no entries, leases or scripts.
 	"runtime/internal/redisconn runtime/internal/redisurl",
@@ -20,17 +20,17 @@ var tiers = []string{
 	"runtime/internal/transport",
 
 	// Formats and contracts.
-	"lua runtime/entry runtime/loader internal/httpvalue internal/http1",
+	"lua runtime/entry runtime/loader internal/httpvalue internal/net/http1",
 	"runtime/frame runtime/units",
 	"runtime/audit runtime/policy",
 
 	// The cache.
 	"runtime/channel runtime/codec runtime/embedded runtime/flight runtime/l2 runtime/pending runtime/watch",
-	"internal/keystats runtime/internal/failover runtime/internal/keysize runtime/internal/readbatch runtime/internal/script",
-	"runtime/internal/broadcast runtime/internal/orphan runtime/internal/origin runtime/internal/stats runtime/internal/ticket",
+	"internal/diagnosis/keystats runtime/internal/failover runtime/internal/keysize runtime/internal/readbatch runtime/internal/script",
+	"runtime/internal/broadcast runtime/internal/orphan runtime/internal/originguard runtime/internal/stats runtime/internal/ticket",
 	"runtime/l1",
 	"internal/invalidator",
-	"runtime/explain runtime/internal/backlog runtime/internal/entryrules internal/regionlog",
+	"runtime/explain runtime/internal/retrier runtime/internal/entryrules internal/regionlog",
 	"runtime/internal/witness",
 	"runtime/internal/coherence",
 	"runtime/cache",
@@ -47,7 +47,7 @@ var tiers = []string{
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
 	"host/drain host/internal/serving/place host/internal/tenants/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/origins host/internal/service/totals",
+	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/originstats host/internal/service/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/serving/httpserver host/internal/jwtauth host/internal/service/memory",
 
 	// The configuration.
@@ -58,7 +58,7 @@ var tiers = []string{
 	// The state that instances share.
 	"host/internal/records host/internal/service/backend host/internal/service/fdlimit host/config/effective host/listen host/internal/tenants/owner",
 	"host/internal/roster host/internal/service/membership host/internal/replication/cdc host/internal/tenants/quota",
-	"host/internal/service/fleet host/internal/tenants/usage host/problem",
+	"host/internal/service/fleetstats host/internal/tenants/usage host/problem",
 	"host/internal/tenants/account host/internal/region/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
 	"host/internal/service/diagnosis host/internal/tenants/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",

@@ -8,8 +8,8 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/host/internal/service/origins"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
+	"github.com/cocache/cocache/host/internal/service/originstats"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
@@ -17,21 +17,21 @@ import (
 // incident is a full Redis, and an instance with a failing namespace.
 type incident struct {
 	capacity.Redis
-	fleet.Source
+	fleetstats.Source
 }
 
 func (incident) Info(context.Context) ([]map[string]string, error) {
 	return []map[string]string{{"used_memory": "1", "maxmemory": "1", "evicted_keys": "1"}}, nil
 }
 
-func (incident) Samples() iter.Seq[fleet.Sample] {
-	refusing := []origins.Row{{Counts: origins.Counts{Refusals: 3, Times: [12]uint32{3}}}}
-	return slices.Values([]fleet.Sample{{Origins: refusing, Figures: figures.Figures{Reads: map[string]map[string]uint64{"none": {"error": 1}}}}})
+func (incident) Samples() iter.Seq[fleetstats.Sample] {
+	refusing := []originstats.Row{{Counts: originstats.Counts{Refusals: 3, Times: [12]uint32{3}}}}
+	return slices.Values([]fleetstats.Sample{{Origins: refusing, Figures: figures.Figures{Reads: map[string]map[string]uint64{"none": {"error": 1}}}}})
 }
 
 func registerIncidentMetrics(m *metrics.Metrics) {
 	cfg := &config.Config{Redis: config.Redis{Mode: "standalone", Addresses: []string{"127.0.0.1:1"}}}
 	options := capacity.Options{Redis: incident{}, Config: func() *config.Config { return cfg }, Catalog: catalog.New(catalog.Options{})}
 	m.Register(capacity.New(options).Metrics())
-	m.Register(fleet.New(nil, "a", incident{}).FailureMetrics())
+	m.Register(fleetstats.New(nil, "a", incident{}).FailureMetrics())
 }

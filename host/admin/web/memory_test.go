@@ -5,21 +5,21 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/roster"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/totals"
 )
 
 func TestMemory(t *testing.T) {
 	t.Parallel()
 	s := newStub(t)
-	traffic := fleet.Traffic{Counts: totals.Counts{Reads: 600, Evictions: 120}}
-	s.view.Instances = []fleet.Instance{
-		{Member: fleet.Member{Instance: roster.Instance{Host: "host", ID: "a"}}, Traffic: &traffic,
-			Health: fleet.Health{Status: "ready", MemoryBudget: &fleet.MemoryBudget{UsedBytes: 1 << 20, MaxBytes: 4 << 20}}},
-		{Member: fleet.Member{Instance: roster.Instance{Host: "host", ID: "b"}}},
+	traffic := fleetstats.Traffic{Counts: totals.Counts{Reads: 600, Evictions: 120}}
+	s.view.Instances = []fleetstats.Instance{
+		{Member: fleetstats.Member{Instance: roster.Instance{Host: "host", ID: "a"}}, Traffic: &traffic,
+			Health: fleetstats.Health{Status: "ready", MemoryBudget: &fleetstats.MemoryBudget{UsedBytes: 1 << 20, MaxBytes: 4 << 20}}},
+		{Member: fleetstats.Member{Instance: roster.Instance{Host: "host", ID: "b"}}},
 	}
 	for _, name := range []string{"bank/users", "constructor", "shop/items"} {
-		s.view.Namespaces = append(s.view.Namespaces, fleet.Namespace{Description: fleet.Description{Name: name}, Traffic: traffic})
+		s.view.Namespaces = append(s.view.Namespaces, fleetstats.Namespace{Description: fleetstats.Description{Name: name}, Traffic: traffic})
 	}
 	const local = `"local": {"usedBytes": 1048576, "maxBytes": 4194304, "evictionsPerSecond": 2, "instances": 1, "missing": 1}`
 	s.memory = json.RawMessage(`{` + local + `, "namespaces": {}, "measuring": true}`)

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/decoy"
 	"github.com/cocache/cocache/tests/support/servicetest"
@@ -79,9 +79,9 @@ func TestOrigins(t *testing.T) {
 	p := open(t, chromium, "http://"+a.Admin+"/#/namespaces/script")
 	p.enter("#token", "operator")
 
-	namespace := func(name string) fleet.Namespace {
-		all := servicetest.Decode[fleet.View](t, send(t, a.Admin, "GET /admin/v1/fleet", "")).Namespaces
-		return all[slices.IndexFunc(all, func(n fleet.Namespace) bool { return n.Name == name })]
+	namespace := func(name string) fleetstats.Namespace {
+		all := servicetest.Decode[fleetstats.View](t, send(t, a.Admin, "GET /admin/v1/fleet", "")).Namespaces
+		return all[slices.IndexFunc(all, func(n fleetstats.Namespace) bool { return n.Name == name })]
 	}
 	// timesOut checks that the client does not learn the origin, while the log and the page do.
 	timesOut := func(name, address, request string, timeouts uint64) {
@@ -98,7 +98,7 @@ func TestOrigins(t *testing.T) {
 		servicetest.Eventually(t, "the report of "+name+" names the request", func() bool {
 			n := namespace(name)
 			return n.LastError != nil && note.MatchString(n.LastError.Message) &&
-				slices.ContainsFunc(n.Origins, func(o fleet.Origin) bool { return o.Origin == slow.URL && o.Timeouts == timeouts })
+				slices.ContainsFunc(n.Origins, func(o fleetstats.Origin) bool { return o.Origin == slow.URL && o.Timeouts == timeouts })
 		})
 	}
 	timesOut("module", b.HTTP, "GET /v1/namespaces/module/keys/"+url.PathEscape("fetch/"+slow.URL+"/private"), 1)
@@ -132,7 +132,7 @@ func TestOrigins(t *testing.T) {
 	want := []string{"module definition ", "other/n plan basic", "script secret api", "team/n definition ", "team/n plan large", "team/n secret token"}
 	servicetest.Eventually(t, "the history has the changes", func() bool {
 		var got []string
-		for _, c := range servicetest.Decode[fleet.Chart](t, send(t, a.Admin, "GET /admin/v1/fleet/history", "")).Changes {
+		for _, c := range servicetest.Decode[fleetstats.Chart](t, send(t, a.Admin, "GET /admin/v1/fleet/history", "")).Changes {
 			got = append(got, c.Namespace+" "+c.Kind+" "+c.Name)
 		}
 		slices.Sort(got)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/figures"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/totals"
 )
 
@@ -26,9 +26,9 @@ func ranked(ranks ...rank) json.RawMessage {
 }
 
 // everyTile returns traffic that has all nine tiles.
-func everyTile() fleet.Traffic {
-	latency := &fleet.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}
-	return fleet.Traffic{LoadLatency: latency, RedisLatency: latency,
+func everyTile() fleetstats.Traffic {
+	latency := &fleetstats.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}
+	return fleetstats.Traffic{LoadLatency: latency, RedisLatency: latency,
 		Counts: totals.Counts{Reads: 900, RedisHits: 500, Writes: 9, Loads: 400, Passes: 3, Responses: totals.Responses{Successful: 900}}}
 }
 
@@ -38,9 +38,9 @@ func followRanking(t *testing.T, browser context.Context) {
 	s.status.Configuration.LastReload = &admin.Reload{At: time.Now()}
 	failure := &figures.Failure{At: time.Now(), Message: strings.Repeat("the origin has refused the connection; ", 20)}
 	for i, name := range []string{"blog", "cart", "feed", "news", "shop", "site", "wiki"} {
-		s.view.Namespaces = append(s.view.Namespaces, fleet.Namespace{
-			Description: fleet.Description{Name: name, LastError: failure, Deployment: &fleet.Deployment{Version: 2, Time: time.Now()}},
-			Traffic:     fleet.Traffic{Counts: totals.Counts{FailedReads: uint64(i), FailedLoads: 1}}})
+		s.view.Namespaces = append(s.view.Namespaces, fleetstats.Namespace{
+			Description: fleetstats.Description{Name: name, LastError: failure, Deployment: &fleetstats.Deployment{Version: 2, Time: time.Now()}},
+			Traffic:     fleetstats.Traffic{Counts: totals.Counts{FailedReads: uint64(i), FailedLoads: 1}}})
 	}
 	var ranks []rank
 	for _, name := range []string{"feed", "site", "cart", "shop", "news"} {
@@ -59,7 +59,7 @@ func followRanking(t *testing.T, browser context.Context) {
 func mergeServiceFindings(t *testing.T, browser context.Context) {
 	s := newStub(t)
 	s.status.Readiness = admin.Readiness{Status: admin.Degraded, Reason: "connection refused"}
-	s.view.Instances = []fleet.Instance{{Health: fleet.Health{Status: admin.Degraded}}}
+	s.view.Instances = []fleetstats.Instance{{Health: fleetstats.Health{Status: admin.Degraded}}}
 	s.memory = json.RawMessage(`{"namespaces": {}, "redis": {"usedBytes": 99, "maxBytes": 100, "primaries": 1}}`)
 	s.ranking = json.RawMessage("{") // it cannot be encoded, so the request fails
 	p := open(t, browser, s.URL)
@@ -76,8 +76,8 @@ func mergeServiceFindings(t *testing.T, browser context.Context) {
 func showReport(t *testing.T, browser context.Context) {
 	s := newStub(t)
 	s.site.Type = "cache"
-	s.view.Namespaces = []fleet.Namespace{{Traffic: everyTile(),
-		Description: fleet.Description{Name: "site", LastError: &figures.Failure{At: time.Now(), Message: "no route"}}}}
+	s.view.Namespaces = []fleetstats.Namespace{{Traffic: everyTile(),
+		Description: fleetstats.Description{Name: "site", LastError: &figures.Failure{At: time.Now(), Message: "no route"}}}}
 	const misses = `"misses": {"new": 1, "expired": 0, "invalidated": 0, "evicted": 0}`
 	s.report = json.RawMessage(`{"findings": [], ` + misses + `}`)
 	p := open(t, browser, s.URL+"/#/namespaces/site")

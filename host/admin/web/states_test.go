@@ -17,7 +17,7 @@ import (
 	"github.com/cocache/cocache/host/admin/web"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/roster"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	fleet "github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/totals"
 	"github.com/cocache/cocache/host/problem"
 )

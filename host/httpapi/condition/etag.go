@@ -6,7 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // isAny reports whether a condition is * rather than a list of tags.

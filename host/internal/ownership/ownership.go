@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // Kind is a kind of resource, as messages call it.

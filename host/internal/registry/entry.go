@@ -15,13 +15,13 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
-	"github.com/cocache/cocache/host/internal/service/origins"
+	"github.com/cocache/cocache/host/internal/service/originstats"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/tenant"
-	"github.com/cocache/cocache/internal/cause"
-	"github.com/cocache/cocache/internal/keystats"
-	"github.com/cocache/cocache/internal/outbound"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
+	"github.com/cocache/cocache/internal/net/outbound"
 	"github.com/cocache/cocache/runtime/cache"
 	wire "github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
@@ -46,7 +46,7 @@ type entry struct {
 	causes             cause.Counter
 	queued             atomic.Int64  // the time.Duration that loads have waited for slots
 	values, valueBytes atomic.Uint64 // that were loaded
-	origins            origins.Meter
+	origins            originstats.Meter
 	responses          responses
 	passes             httpcache.Passes
 	inflight           *tenant.Inflight
@@ -90,7 +90,7 @@ var entrySerials atomic.Uint64
 func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
 	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), openedAt: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
-	e.passes.Origins = origins.Passes{Meter: &e.origins}
+	e.passes.Origins = originstats.Passes{Meter: &e.origins}
 	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(func() {
 		e.counters.InflightLimited()
 		e.causes.Add(cause.Refused.With("limits.max-inflight-bytes"))

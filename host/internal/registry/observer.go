@@ -6,9 +6,9 @@ import (
 
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/service/totals"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/internal/keystats"
 )
 
 // observer is the cache.Observer of an entry, with the optional methods that the cache looks for.

@@ -43,7 +43,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/telemetry/tracing"
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/notice"
 )

@@ -14,15 +14,15 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/maintenance"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
-	"github.com/cocache/cocache/host/internal/service/origins"
+	"github.com/cocache/cocache/host/internal/service/originstats"
 	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/loading"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/join"
@@ -97,7 +97,7 @@ func (v *Version) StartError() string {
 }
 
 // Origins returns the namespace's recent requests to origins.
-func (v *Version) Origins() *origins.Meter { return &v.entry.origins }
+func (v *Version) Origins() *originstats.Meter { return &v.entry.origins }
 
 // Verifiable reports whether the namespace is a cache with a loader.
 func (v *Version) Verifiable() bool {

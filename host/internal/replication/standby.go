@@ -10,7 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/replication/cdc"
-	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/postgres/pgconnect"
 	"github.com/cocache/cocache/loaders/capability"
 )
 

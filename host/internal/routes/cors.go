@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/lazy"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // CORS lists the web pages that may use a route from another origin. The zero CORS is off.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 // urlPattern returns the pattern of the paths for which the route asks its origin. A segment that

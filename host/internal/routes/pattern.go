@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/lazy"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 // kind is what a segment of a pattern matches. Each kind matches more than the one before it.

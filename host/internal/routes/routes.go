@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 // Spec is a route as users write it.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/internal/lazy"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 var (

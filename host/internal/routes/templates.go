@@ -6,7 +6,7 @@ import (
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/keytemplate"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

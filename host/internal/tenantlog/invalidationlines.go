@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/internal/diagnosis/keytext"
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/internal/keytext"
 	"github.com/cocache/cocache/runtime/explain"
 )
 

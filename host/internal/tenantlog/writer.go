@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/outbound"
+	"github.com/cocache/cocache/internal/net/outbound"
 	"github.com/cocache/cocache/loaders/redact"
 	"github.com/cocache/cocache/runtime/loader"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 // trySecret refuses a value with which a loader would fail.

@@ -16,7 +16,7 @@ import (
 	"github.com/andybalholm/brotli"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 const maxZstdWindow = 8 << 20 // RFC 9659

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/postgres/pgconnect"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/postgres/pgconnect"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/postgres/pgconnect"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/tests/support/pgtest"
 	"github.com/cocache/cocache/tests/support/servicetest"

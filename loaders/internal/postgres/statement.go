@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/cocache/cocache/internal/sqltext"
+	"github.com/cocache/cocache/internal/postgres/sqltext"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/sdk/abi"
 )

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/cocache/cocache/internal/rawsocket"
+	"github.com/cocache/cocache/internal/net/rawsocket"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
 	"github.com/cocache/cocache/runtime/loader"

@@ -9,14 +9,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/invalidator"
-	"github.com/cocache/cocache/internal/keystats"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/channel"
 	"github.com/cocache/cocache/runtime/entry"
-	"github.com/cocache/cocache/runtime/internal/backlog"
 	"github.com/cocache/cocache/runtime/internal/entryrules"
+	"github.com/cocache/cocache/runtime/internal/retrier"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/internal/witness"
 	"github.com/cocache/cocache/runtime/l2"
@@ -61,7 +61,7 @@ type Namespace struct {
 	Stamps  *stamp.Table
 	L2      *l2.Tier
 	Pending pending.Queue // invalidations that have not reached Redis
-	Retrier *backlog.Retrier
+	Retrier *retrier.Retrier
 	Self    *witness.Namespace // in Registry; nil without TagL1
 	Counts  stats.Invalidations
 
@@ -81,7 +81,7 @@ type Namespace struct {
 func New(o Options, rules *entryrules.Rules) *Namespace {
 	n := &Namespace{Options: o, Stamps: stamp.NewTable()}
 	n.L2 = l2.New(boundsOf(rules.Policy.Local), n.Stamps)
-	n.Retrier = backlog.New(&n.Pending, n.retry, o.Log)
+	n.Retrier = retrier.New(&n.Pending, n.retry, o.Log)
 	n.rules.Store(rules)
 	n.Prefixes = n.newPrefixes()
 	if o.TagL1 != nil {

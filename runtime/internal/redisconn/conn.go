@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cocache/cocache/internal/rawsocket"
+	"github.com/cocache/cocache/internal/net/rawsocket"
 )
 
 // NotSentError is a connection failure that happened before any byte of the command was written.

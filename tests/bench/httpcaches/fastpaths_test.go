@@ -35,13 +35,13 @@ var fastPaths = []fastPath{
 	{"The HTTP/1.1 connection loop", "host/internal/serving/httpserver/conn.go",
 		"if _, err := c.in.Peek(1); err != nil {\n\t\treturn nil", "if true {\n\t\treturn c.socket"},
 	{"The HTTP/1.1 client", "loaders/capability/pool.go", "http1.Prepare(req); ok {", "http1.Prepare(req); ok && false {"},
-	{"Raw calls on sockets", "internal/rawsocket/direct_linux.go", "if !ok {\n\t\treturn socket", "if !ok || true {\n\t\treturn socket"},
+	{"Raw calls on sockets", "internal/net/rawsocket/direct_linux.go", "if !ok {\n\t\treturn socket", "if !ok || true {\n\t\treturn socket"},
 }
 
 // recordingOfCauses is no fast path, but a build can do without it in the same way.
 var recordingOfCauses = []fastPath{
 	{file: "host/internal/registry/observer.go", text: "func (o observer) Cause(", without: "func (o observer) unusedCause("},
-	{file: "host/internal/service/origins/loader.go", text: "return call.Blame(err)", without: "return err"},
+	{file: "host/internal/service/originstats/loader.go", text: "return call.Blame(err)", without: "return err"},
 }
 
 // disabled returns the path of the fast path's file, and the content without it.

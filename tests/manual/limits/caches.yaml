@@ -40,11 +40,11 @@ limits:
     scope: namespace on an instance
     beyond: The instance drops all of the namespace's entries from memory. Keys outside the prefixes remain hits in Redis.
   - name: Retry delay that a loader asks for
-    constant: runtime/internal/origin.MaxRetryDelay
+    constant: runtime/internal/originguard.MaxRetryDelay
     scope: key
     beyond: The delay is shortened to this.
   - name: Failing keys that an instance tracks
-    constant: runtime/internal/origin.MaxKeys
+    constant: runtime/internal/originguard.MaxKeys
     scope: namespace on an instance
     beyond: The instance forgets the failures of some keys.
   - name: Size of the list for `warm`

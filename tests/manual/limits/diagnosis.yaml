@@ -5,41 +5,41 @@ limits:
     scope: request
     beyond: Those with less important findings are left out.
   - name: Keys or tags in each list of a diagnosis
-    constant: internal/keystats.MaxListed
+    constant: internal/diagnosis/keystats.MaxListed
     scope: namespace
     beyond: Less frequent ones are left out. With many busy namespaces, each instance contributes only 3.
   - name: Length of a key in a diagnosis
-    constant: internal/keytext.MaxBytes
+    constant: internal/diagnosis/keytext.MaxBytes
     unit: bytes
     scope: key
     beyond: The key is shortened.
   - name: Namespaces whose keys, tags, query parameters and cookies are counted
-    constant: internal/keystats.MaxDetailed
+    constant: internal/diagnosis/keystats.MaxDetailed
     scope: instance
     beyond: Only the busiest are counted. A miss weighs as much as ten reads.
   - name: Different causes of reads, with their subjects
-    constant: internal/cause.MaxSubjects
+    constant: internal/diagnosis/cause.MaxSubjects
     scope: namespace on an instance
     beyond: Further ones get the subject `other`.
   - name: Namespaces whose figures are compared with their past
-    constant: host/internal/service/fleet.maxMeasured
+    constant: host/internal/service/fleetstats.maxMeasured
     scope: minute
     beyond: The busiest are kept. The others get findings from their causes alone.
   - name: Further namespaces with a sample of keys
-    constant: internal/keystats.maxFollowers
+    constant: internal/diagnosis/keystats.maxFollowers
     scope: instance
     beyond: A miss of a key that the instance no longer remembers counts as `new`.
   - name: Keys in the sample for the causes of misses
-    constant: internal/keystats.maxFollowed
+    constant: internal/diagnosis/keystats.maxFollowed
     scope: namespace on an instance
     beyond: The cause is estimated, unless the key is among the instance's latest 65,536.
   - name: Keys in all samples
-    constant: internal/keystats.sharedFollowed
+    constant: internal/diagnosis/keystats.sharedFollowed
     scope: instance
     beyond: Each namespace's sample is smaller.
   - name: Sampled loads that instances exchange in 5 s
     value: 512 KiB
-    source: host/internal/service/fleet/keys.go
+    source: host/internal/service/fleetstats/keys.go
     text: '"key-samples", 512<<10'
     scope: fleet
     beyond: More misses count as `new`. They also do if Redis evicts the exchange.
@@ -84,32 +84,32 @@ limits:
     scope: entry
     beyond: The bytes are compared.
   - name: Namespaces in a report for the admin page, and in a minute of its charts
-    constant: host/internal/service/fleet.maxReported
+    constant: host/internal/service/fleetstats.maxReported
     scope: instance
     beyond: Those with errors and the busiest are kept. The overview's totals still include the rest, unless the token lists namespaces.
   - name: Size of a minute of the charts in Redis
-    constant: host/internal/service/fleet.maxMinuteBytes
+    constant: host/internal/service/fleetstats.maxMinuteBytes
     unit: bytes
     scope: fleet
     beyond: Further instances add only their totals. A chart says when it may be too low.
   - name: Deployments, and other changes, that a chart marks
-    constant: host/internal/service/fleet.maxMarks
+    constant: host/internal/service/fleetstats.maxMarks
     scope: request
     beyond: It marks the newest, and the live deployment of each listed namespace.
   - name: Changes recorded for the charts in a minute
-    constant: host/internal/service/fleet.maxChanges
+    constant: host/internal/service/fleetstats.maxChanges
     scope: instance
     beyond: Later ones are not marked. Equal changes within 10 s count as one.
   - name: Changes of one tenant recorded for the charts in a minute
-    constant: host/internal/service/fleet.maxChangesPerTenant
+    constant: host/internal/service/fleetstats.maxChangesPerTenant
     scope: tenant and instance
     beyond: Later ones are not marked.
   - name: Origins that the admin page lists
-    constant: host/internal/service/origins.MaxRows
+    constant: host/internal/service/originstats.MaxRows
     scope: namespace
     beyond: The last row becomes `other`, and takes the further origins.
   - name: Origins listed for all namespaces, besides the first of each
-    constant: host/internal/service/origins.maxExtraRows
+    constant: host/internal/service/originstats.maxExtraRows
     scope: instance
     beyond: A namespace's last row becomes `other`.
   - name: Tenants' routes in the operator's list of routes

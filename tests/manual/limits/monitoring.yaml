@@ -5,7 +5,7 @@ limits:
     scope: instance
     beyond: The less busy ones are summed as `_other`.
   - name: Namespaces in `cocache_failed_reads_ratio`
-    constant: host/internal/service/fleet.maxFailingSeries
+    constant: host/internal/service/fleetstats.maxFailingSeries
     scope: instance
     beyond: Those with the lowest shares are left out.
   - name: Lines of a loader in the service's log in 10 s
@@ -27,7 +27,7 @@ limits:
     scope: namespace
     beyond: The log expires.
   - name: Size of a key, tag or prefix in the log of invalidations
-    constant: internal/keytext.MaxBytes
+    constant: internal/diagnosis/keytext.MaxBytes
     unit: bytes
     scope: entry
     beyond: The text is shortened.

@@ -12,9 +12,9 @@ import (
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/placeholder"
+	"github.com/cocache/cocache/internal/net/httpfield"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/runtime/cache"
 )
 

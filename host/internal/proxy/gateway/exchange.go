@@ -11,8 +11,8 @@ import (
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/internal/buffers"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/cache"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 func (x *exchange) findRoute() *problem.Problem {

@@ -13,9 +13,9 @@ import (
 	"github.com/cocache/cocache/host/internal/service/totals"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // Serve answers the request, or returns why it does not.

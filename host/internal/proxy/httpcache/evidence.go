@@ -13,10 +13,10 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/cocache/cocache/internal/cause"
-	"github.com/cocache/cocache/internal/httpfield"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // revise corrects the cause of a load that the cache has made for the request.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/outbound"
+	"github.com/cocache/cocache/internal/net/outbound"
 	"github.com/cocache/cocache/runtime/loader"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/invalidation"
-	"github.com/cocache/cocache/internal/urlnorm"
+	"github.com/cocache/cocache/internal/net/urlnorm"
 	"github.com/cocache/cocache/runtime/cache"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/keystats"
-	"github.com/cocache/cocache/internal/outbound"
+	"github.com/cocache/cocache/internal/net/outbound"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )

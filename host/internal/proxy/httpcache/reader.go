@@ -10,7 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/caller"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cocache/cocache/internal/http1"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/net/http1"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/internal/wait"
 )
 

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/cocache/cocache/host/directory"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/cache"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // keepETagFrom is the size from which a hash is kept with the value. Hashing less on each hit is

@@ -12,8 +12,8 @@ import (
 	"unsafe"
 
 	"github.com/cocache/cocache/host/directory"
-	"github.com/cocache/cocache/internal/httpfield"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/policy"

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/postgres/pgconnect"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/cocache/cocache/internal/pgconnect"
+	"github.com/cocache/cocache/internal/postgres/pgconnect"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/capability"
 )

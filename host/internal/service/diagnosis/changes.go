@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/totals"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -89,25 +89,25 @@ func (e *examination) concernsCredentials(f *Finding) bool {
 }
 
 // deployments returns those that a rollback could undo. An earlier one counts too, if the live one has not helped.
-func (e *examination) deployments() (all []fleet.Deployment) {
+func (e *examination) deployments() (all []fleetstats.Deployment) {
 	live := e.Deployment
 	if live == nil || live.RollbackTo != nil {
 		return nil
 	}
-	all = []fleet.Deployment{*live}
+	all = []fleetstats.Deployment{*live}
 	rolledOut := live.Time.Add(rolloutTime)
 	hasNotHelped := time.Since(rolledOut) > time.Minute || e.LastError != nil && e.LastError.At.After(rolledOut)
 	for version, at := range e.Deployed {
 		if version < live.Version && hasNotHelped {
-			all = append(all, fleet.Deployment{Version: version, Time: at})
+			all = append(all, fleetstats.Deployment{Version: version, Time: at})
 		}
 	}
 	configured := e.definition().Loader
 	hasOwnCode := configured != nil && configured.Engine != ""
-	return slices.DeleteFunc(all, func(d fleet.Deployment) bool { return d.Version == 1 && !hasOwnCode })
+	return slices.DeleteFunc(all, func(d fleetstats.Deployment) bool { return d.Version == 1 && !hasOwnCode })
 }
 
-func (e *examination) describeDeployment(d fleet.Deployment, f *Finding) (what, undo string) {
+func (e *examination) describeDeployment(d fleetstats.Deployment, f *Finding) (what, undo string) {
 	what = fmt.Sprint("deployment ", d.Version)
 	if d.Token != "" {
 		what += " by token " + d.Token
@@ -134,20 +134,20 @@ func (e *examination) failedJustBefore(at time.Time, f *Finding) bool {
 		last = at.Add(-time.Minute)
 	}
 	best := e.trend(errorShare).before
-	return slices.ContainsFunc(e.Past, func(p fleet.Period) bool {
+	return slices.ContainsFunc(e.Past, func(p fleetstats.Period) bool {
 		return p.Start.After(at.Add(-2*time.Minute)) && p.Start.Before(last) && errorShare.isWorse(errorShare.of(&p), best)
 	})
 }
 
-func kindOf(c fleet.Change) suspects {
-	if c.Kind == fleet.SecretChanged {
+func kindOf(c fleetstats.Change) suspects {
+	if c.Kind == fleetstats.SecretChanged {
 		return ofSecrets
 	}
 	return ofSettings
 }
 
 // isSuperseded allows for instances that reload one after the other.
-func (e *examination) isSuperseded(c fleet.Change) bool {
+func (e *examination) isSuperseded(c fleetstats.Change) bool {
 	for _, later := range e.Changes {
 		if later.Kind == c.Kind && later.Name == c.Name && later.Time.Sub(c.Time) > rolloutTime {
 			return true
@@ -156,15 +156,15 @@ func (e *examination) isSuperseded(c fleet.Change) bool {
 	return false
 }
 
-func (e *examination) describe(c fleet.Change) (what, undo string) {
+func (e *examination) describe(c fleetstats.Change) (what, undo string) {
 	const reload = ", and run on each instance: cocache-run reload"
 	switch tenant := nsname.Parse(e.Storage).Tenant; {
-	case c.Kind == fleet.PlanChanged:
+	case c.Kind == fleetstats.PlanChanged:
 		return "a change of the plan " + c.Name, "To undo it, the operator can restore the plan with cocache-run reload, " +
 			"or assign the previous one with cocache-run tenant apply."
-	case c.Kind == fleet.SecretChanged && tenant != "":
+	case c.Kind == fleetstats.SecretChanged && tenant != "":
 		return "a change or deletion of the secret " + c.Name, fmt.Sprintf("If the loader needs it, store a valid value: cocache-run secret put %s %s", tenant, c.Name)
-	case c.Kind == fleet.SecretChanged:
+	case c.Kind == fleetstats.SecretChanged:
 		return "a reload that changed the secret " + c.Name, "To undo it, restore a valid value" + reload
 	case tenant != "":
 		return "a change of the definition", fmt.Sprintf("To restore the whole definition, run: cocache-run tenant apply %s PREVIOUS-FILE", tenant)

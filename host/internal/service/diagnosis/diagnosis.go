@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/tenantlog"
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 )
 
 // Finding is one cause of trouble.
@@ -99,21 +99,21 @@ type Misses struct {
 
 // Namespace is what is known of one namespace.
 type Namespace struct {
-	fleet.Namespace
+	fleetstats.Namespace
 	KeyStats keystats.Summary
 	// ShowKeys allows findings to name keys, tags, query parameters and cookies.
 	ShowKeys bool
-	Present  fleet.Period
+	Present  fleetstats.Period
 	// These may be empty.
-	Past          []fleet.Period
-	Changes       []fleet.Change
+	Past          []fleetstats.Period
+	Changes       []fleetstats.Change
 	Deployed      map[uint64]time.Time // by version
 	Invalidations []tenantlog.Invalidation
 }
 
 // Service is what is known of the whole fleet.
 type Service struct {
-	fleet.View
+	fleetstats.View
 	// Redis is nil if its memory is unknown, or if the client may not see it.
 	Redis *Redis
 	// Definition returns the settings of a namespace by its storage name.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/internal/cause"
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 )
 
 // examination is the work on one namespace.
@@ -135,9 +135,9 @@ func (e *examination) add(f Finding, weight, share float64) {
 
 // oddInstance names an instance that has nearly all the errors, or the misses for a finding on those. Otherwise it returns "".
 func (e *examination) oddInstance(weight float64) string {
-	count, what := func(t *fleet.Traffic) uint64 { return t.Errors() }, "errors"
+	count, what := func(t *fleetstats.Traffic) uint64 { return t.Errors() }, "errors"
 	if weight != weightOfErrors {
-		count, what = func(t *fleet.Traffic) uint64 { return t.Reads - min(t.Reads, t.MemoryHits+t.RedisHits) }, "misses"
+		count, what = func(t *fleetstats.Traffic) uint64 { return t.Reads - min(t.Reads, t.MemoryHits+t.RedisHits) }, "misses"
 	}
 	for _, in := range e.Instances {
 		share, reads := ratio(count(&in.Traffic), count(&e.Traffic)), ratio(in.Traffic.Reads, e.Traffic.Reads)
@@ -154,8 +154,8 @@ func (e *examination) oddInstance(weight float64) string {
 
 // hasOwnConfiguration is false if the client does not see instances.
 func (s *Service) hasOwnConfiguration(instance string) bool {
-	i := slices.IndexFunc(s.Instances, func(in fleet.Instance) bool { return in.Name() == instance })
-	return i >= 0 && !slices.ContainsFunc(s.Instances, func(other fleet.Instance) bool {
+	i := slices.IndexFunc(s.Instances, func(in fleetstats.Instance) bool { return in.Name() == instance })
+	return i >= 0 && !slices.ContainsFunc(s.Instances, func(other fleetstats.Instance) bool {
 		return other.Name() != instance && other.ConfigDigest == s.Instances[i].ConfigDigest
 	})
 }
@@ -165,7 +165,7 @@ func (e *examination) surge(began onset) string {
 	var before []float64
 	for _, p := range e.Past {
 		if !p.Start.After(began.after) {
-			before = append(before, float64(p.Measures[fleet.Reads]))
+			before = append(before, float64(p.Measures[fleetstats.Reads]))
 		}
 	}
 	if len(before) < 2 || e.requests < 2*slices.Max(before) { // the first minute is only a part of one

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 )
 
 // A minute has a figure only if it has had this many events.
@@ -19,7 +19,7 @@ const (
 // figure is a share or a mean, of which less is better.
 type figure struct {
 	name string
-	of   func(*fleet.Period) float64 // NaN without enough events
+	of   func(*fleetstats.Period) float64 // NaN without enough events
 	text func(float64) string
 	// A value is worse than another if it is factor times that, and at least margin more.
 	factor, margin float64
@@ -36,45 +36,45 @@ func mean(sum, count, minCount float32) float64 {
 	return float64(sum / count)
 }
 
-func perRead(m fleet.Measure) func(*fleet.Period) float64 {
-	return func(p *fleet.Period) float64 { return mean(p.Measures[m], p.Measures[fleet.Reads], minReads) }
+func perRead(m fleetstats.Measure) func(*fleetstats.Period) float64 {
+	return func(p *fleetstats.Period) float64 { return mean(p.Measures[m], p.Measures[fleetstats.Reads], minReads) }
 }
 
-func perLoad(of fleet.Measures, m fleet.Measure) float64 {
-	return mean(of[m], of[fleet.Loads], minLoads)
+func perLoad(of fleetstats.Measures, m fleetstats.Measure) float64 {
+	return mean(of[m], of[fleetstats.Loads], minLoads)
 }
 
 var (
-	errorShare    = figure{"Errors", perRead(fleet.Errors), percent, 2, 0.01}
-	refusedShare  = figure{"Responses that refuse the request", perRead(fleet.Refusals), percent, 2, 0.1}
-	notFoundShare = figure{"Not found", perRead(fleet.NotFound), percent, 2, 0.2}
-	missShare     = figure{"Not hits", perRead(fleet.Misses), percent, 1.5, 0.1}
-	redisShare    = figure{"Hits from memory", func(p *fleet.Period) float64 {
-		return 1 - mean(p.Measures[fleet.MemoryHits], p.Measures[fleet.Reads]-p.Measures[fleet.Misses], minReads)
+	errorShare    = figure{"Errors", perRead(fleetstats.Errors), percent, 2, 0.01}
+	refusedShare  = figure{"Responses that refuse the request", perRead(fleetstats.Refusals), percent, 2, 0.1}
+	notFoundShare = figure{"Not found", perRead(fleetstats.NotFound), percent, 2, 0.2}
+	missShare     = figure{"Not hits", perRead(fleetstats.Misses), percent, 1.5, 0.1}
+	redisShare    = figure{"Hits from memory", func(p *fleetstats.Period) float64 {
+		return 1 - mean(p.Measures[fleetstats.MemoryHits], p.Measures[fleetstats.Reads]-p.Measures[fleetstats.Misses], minReads)
 	}, func(share float64) string { return percent(1 - share) }, 1.5, 0.3}
 
-	readTime  = figure{"Mean read", perRead(fleet.ReadSeconds), duration, 3, 0.02}
-	waitTime  = figure{"Mean wait for a lease or slot", perRead(fleet.WaitSeconds), duration, 3, 0.05}
-	loadTime  = figure{"Mean load", func(p *fleet.Period) float64 { return perLoad(p.Measures, fleet.LoadSeconds) }, duration, 3, 0.1}
-	redisTime = figure{"Round trip to Redis", func(p *fleet.Period) float64 {
+	readTime  = figure{"Mean read", perRead(fleetstats.ReadSeconds), duration, 3, 0.02}
+	waitTime  = figure{"Mean wait for a lease or slot", perRead(fleetstats.WaitSeconds), duration, 3, 0.05}
+	loadTime  = figure{"Mean load", func(p *fleetstats.Period) float64 { return perLoad(p.Measures, fleetstats.LoadSeconds) }, duration, 3, 0.1}
+	redisTime = figure{"Round trip to Redis", func(p *fleetstats.Period) float64 {
 		if p.RedisSeconds == 0 {
 			return math.NaN()
 		}
 		return float64(p.RedisSeconds)
 	}, duration, 3, 0.04}
 
-	valueSize = figure{"Mean size of a loaded value", func(p *fleet.Period) float64 {
-		return mean(p.Measures[fleet.ValueBytes], p.Measures[fleet.Values], minLoads)
+	valueSize = figure{"Mean size of a loaded value", func(p *fleetstats.Period) float64 {
+		return mean(p.Measures[fleetstats.ValueBytes], p.Measures[fleetstats.Values], minLoads)
 	}, valueText, 3, 1024}
 )
 
 func originTime(origin string) figure {
-	of := func(p *fleet.Period) float64 { return perLoad(p.Origins[origin], fleet.LoadSeconds) }
+	of := func(p *fleetstats.Period) float64 { return perLoad(p.Origins[origin], fleetstats.LoadSeconds) }
 	return figure{"Mean request to " + origin, of, duration, loadTime.factor, loadTime.margin}
 }
 
 func originRefusals(origin string) figure {
-	of := func(p *fleet.Period) float64 { return perLoad(p.Origins[origin], fleet.Refusals) }
+	of := func(p *fleetstats.Period) float64 { return perLoad(p.Origins[origin], fleetstats.Refusals) }
 	return figure{"Refusals of " + origin, of, percent, 3, 0.2}
 }
 
@@ -91,7 +91,7 @@ type onset struct{ after, before time.Time }
 
 func (ns *Namespace) trend(f figure) trend {
 	t := trend{figure: f, now: f.of(&ns.Present), before: math.NaN()}
-	past := slices.DeleteFunc(slices.Clone(ns.Past), func(p fleet.Period) bool { return math.IsNaN(f.of(&p)) })
+	past := slices.DeleteFunc(slices.Clone(ns.Past), func(p fleetstats.Period) bool { return math.IsNaN(f.of(&p)) })
 	if len(past) == 0 {
 		return t
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 )
 
 // slowSeconds is slow even if it has never been faster, provided that many readers wait for it.
@@ -32,7 +32,7 @@ func (e *examination) isSlow(t *trend, median float64) bool {
 }
 
 // inputs returns the namespaces that the loader may read, as far as the client sees them.
-func (e *examination) inputs() (inputs []fleet.Namespace) {
+func (e *examination) inputs() (inputs []fleetstats.Namespace) {
 	l, tenant := e.definition().Loader, nsname.Parse(e.Storage).Tenant
 	for _, ns := range e.service.Namespaces {
 		if name := nsname.Parse(ns.Storage); l != nil && name.Tenant == tenant && slices.Contains(l.AllowNamespaces, name.Local) {

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/tenantlog"
-	"github.com/cocache/cocache/internal/cause"
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 )
 
 const (
@@ -54,8 +54,8 @@ func (e *examination) findMisses() {
 
 // missesMore reports whether there are more misses than in the last minute with a good hit ratio.
 func (e *examination) missesMore() bool {
-	return slices.ContainsFunc(e.Past, func(p fleet.Period) bool {
-		return p.Start.Equal(e.misses.onset.after) && e.Present.Measures[fleet.Misses] >= float32(missShare.factor)*p.Measures[fleet.Misses]
+	return slices.ContainsFunc(e.Past, func(p fleetstats.Period) bool {
+		return p.Start.Equal(e.misses.onset.after) && e.Present.Measures[fleetstats.Misses] >= float32(missShare.factor)*p.Measures[fleetstats.Misses]
 	})
 }
 

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/httpvalue"
 )
 
@@ -19,7 +19,7 @@ const minOriginFailureShare = 0.05
 // describeOutcome takes the subject of cause.OriginError.
 func describeOutcome(subject string) string { return strings.Replace(subject, " ", " that got ", 1) }
 
-func (e *examination) findOriginFailure(o *fleet.Origin) {
+func (e *examination) findOriginFailure(o *fleetstats.Origin) {
 	counts, times := o.Counts(), e.trend(originTime(o.Origin))
 	refusals := uint64(counts.Refusals)
 	if counts.RefusalStatus != http.StatusTooManyRequests && !e.refusesUnusually(o) {
@@ -92,7 +92,7 @@ func suspectsOf(times *trend) suspects {
 }
 
 // refusesUnusually is false for the refusals that some keys or visitors always get.
-func (e *examination) refusesUnusually(o *fleet.Origin) bool {
+func (e *examination) refusesUnusually(o *fleetstats.Origin) bool {
 	t := e.trend(originRefusals(o.Origin))
 	if e.Engine != "http" {
 		return t.isWorse || t.now >= mostShare

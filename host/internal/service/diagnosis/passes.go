@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/keytext"
 	"github.com/cocache/cocache/internal/httploader"
-	"github.com/cocache/cocache/internal/keystats"
-	"github.com/cocache/cocache/internal/keytext"
 )
 
 // describePass reports whether the reason can be what the origin or the route intends. Only the limits of

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/internal/nsname"
-	"github.com/cocache/cocache/host/internal/service/fleet"
-	"github.com/cocache/cocache/internal/cause"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 )
 
 const (
@@ -195,7 +195,7 @@ func (ns *Namespace) meetsStalls() bool {
 		return false
 	}
 	slowestTenth := hits.P90 * float64(ns.Traffic.RedisHits) / 10
-	return float64(ns.Present.Measures[fleet.WaitSeconds]) < slowestTenth/2
+	return float64(ns.Present.Measures[fleetstats.WaitSeconds]) < slowestTenth/2
 }
 
 // findRedisTrouble reports what the namespace suffers from Redis, under the finding of the service if there is one.

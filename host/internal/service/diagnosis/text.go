@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 )
 
 // maxNamed limits the keys, tags or names in one sentence.

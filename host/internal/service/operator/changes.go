@@ -11,7 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/registry"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
@@ -21,13 +21,13 @@ func (o *Operator) noteTenantChange(c catalog.Change) {
 	for _, edit := range c.Edits() {
 		storage := nsname.Name{Tenant: c.New.Name, ID: c.New.ID, Local: edit.Namespace}.Storage()
 		if edit.Definition {
-			o.Fleet.NoteChange(storage, fleet.Change{Kind: fleet.DefinitionChanged, Time: at})
+			o.Fleet.NoteChange(storage, fleetstats.Change{Kind: fleetstats.DefinitionChanged, Time: at})
 		}
 		if edit.Plan {
-			o.Fleet.NoteChange(storage, fleet.Change{Kind: fleet.PlanChanged, Name: c.New.Plan, Time: at})
+			o.Fleet.NoteChange(storage, fleetstats.Change{Kind: fleetstats.PlanChanged, Name: c.New.Plan, Time: at})
 		}
 		for _, secret := range edit.Secrets {
-			o.Fleet.NoteChange(storage, fleet.Change{Kind: fleet.SecretChanged, Name: secret, Time: at})
+			o.Fleet.NoteChange(storage, fleetstats.Change{Kind: fleetstats.SecretChanged, Name: secret, Time: at})
 		}
 	}
 }
@@ -42,7 +42,7 @@ func (o *Operator) watchReload(active, next *config.Config) (applied func()) {
 			storage := v.Config().Name
 			tenant := o.Catalog.Find(nsname.Parse(storage).Tenant)
 			if tenant != nil && plans[tenant.Plan] != o.Catalog.Plans()[tenant.Plan] {
-				o.Fleet.NoteChange(storage, fleet.Change{Kind: fleet.PlanChanged, Name: tenant.Plan, Time: now})
+				o.Fleet.NoteChange(storage, fleetstats.Change{Kind: fleetstats.PlanChanged, Name: tenant.Plan, Time: now})
 			}
 		}
 		before := make(map[string]*config.Namespace, len(active.Namespaces))
@@ -64,10 +64,10 @@ func (o *Operator) watchReload(active, next *config.Config) (applied func()) {
 				same = registry.SameNamespace(*old, rest)
 			}
 			if !same || !reflect.DeepEqual(oldRoutes[ns.Name], routes[ns.Name]) {
-				o.Fleet.NoteChange(ns.Name, fleet.Change{Kind: fleet.DefinitionChanged, Time: now})
+				o.Fleet.NoteChange(ns.Name, fleetstats.Change{Kind: fleetstats.DefinitionChanged, Time: now})
 			}
 			for _, secret := range secrets {
-				o.Fleet.NoteChange(ns.Name, fleet.Change{Kind: fleet.SecretChanged, Name: secret, Time: now})
+				o.Fleet.NoteChange(ns.Name, fleetstats.Change{Kind: fleetstats.SecretChanged, Name: secret, Time: now})
 			}
 		}
 	}

@@ -7,11 +7,11 @@ import (
 
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/service/diagnosis"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 )
 
 // Diagnose examines the namespace viewer.Detail, whose storage name is given.
-func (o *Operator) Diagnose(ctx context.Context, viewer fleet.Viewer, storage string) diagnosis.Report {
+func (o *Operator) Diagnose(ctx context.Context, viewer fleetstats.Viewer, storage string) diagnosis.Report {
 	viewer = o.withoutDeletedTenants(viewer)
 	service, namespaces := o.gather(ctx, viewer)
 	ns := &diagnosis.Namespace{}
@@ -27,14 +27,14 @@ func (o *Operator) Diagnose(ctx context.Context, viewer fleet.Viewer, storage st
 }
 
 // Rank examines all namespaces that a client sees.
-func (o *Operator) Rank(ctx context.Context, viewer fleet.Viewer) diagnosis.Ranking {
+func (o *Operator) Rank(ctx context.Context, viewer fleetstats.Viewer) diagnosis.Ranking {
 	viewer = o.withoutDeletedTenants(viewer)
 	service, namespaces := o.gather(ctx, viewer)
 	return service.Rank(namespaces)
 }
 
 // gather returns what the client may know of the service, and of its namespaces or of viewer.Detail.
-func (o *Operator) gather(ctx context.Context, viewer fleet.Viewer) (*diagnosis.Service, []*diagnosis.Namespace) {
+func (o *Operator) gather(ctx context.Context, viewer fleetstats.Viewer) (*diagnosis.Service, []*diagnosis.Namespace) {
 	snapshot := o.Fleet.Snapshot(ctx)
 	service := &diagnosis.Service{View: snapshot.View(viewer), Definition: o.Registry.Definition}
 	if viewer.SeesAll {

@@ -10,25 +10,25 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/roster"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
 // Health implements fleet.Source.
-func (o *Operator) Health(ctx context.Context) fleet.Health {
+func (o *Operator) Health(ctx context.Context) fleetstats.Health {
 	status := o.Status(ctx)
 	last := status.Configuration.LastReload
-	return fleet.Health{Status: status.Status, Reason: status.Reason, ReloadFailed: last != nil && !last.OK,
-		MemoryBudget: &fleet.MemoryBudget{UsedBytes: o.LocalBudget.Used(), MaxBytes: o.LocalBudget.Limit()}}
+	return fleetstats.Health{Status: status.Status, Reason: status.Reason, ReloadFailed: last != nil && !last.OK,
+		MemoryBudget: &fleetstats.MemoryBudget{UsedBytes: o.LocalBudget.Used(), MaxBytes: o.LocalBudget.Limit()}}
 }
 
 // Samples implements fleet.Source.
-func (o *Operator) Samples() iter.Seq[fleet.Sample] {
-	return func(yield func(fleet.Sample) bool) {
+func (o *Operator) Samples() iter.Seq[fleetstats.Sample] {
+	return func(yield func(fleetstats.Sample) bool) {
 		for v := range o.Registry.OpenVersions() {
 			ns := v.Config()
-			s := fleet.Sample{Description: fleet.Description{Name: ns.Name, Type: ns.Type()}, Serial: v.Serial()}
+			s := fleetstats.Sample{Description: fleetstats.Description{Name: ns.Name, Type: ns.Type()}, Serial: v.Serial()}
 			if name := ns.Name; v.Quiet() {
 				s.ReadFigures = func() figures.Figures { return o.Figures(name) }
 			} else {
@@ -44,7 +44,7 @@ func (o *Operator) Samples() iter.Seq[fleet.Sample] {
 				s.Engine = string(code.Engine)
 			}
 			if d, problem := o.Deployments.Live(ns.Name); d.Version > 0 || problem != "" {
-				s.Deployment = &fleet.Deployment{Version: d.Version, Time: d.Time, Token: d.Token, RollbackTo: d.RollbackTo, Error: problem}
+				s.Deployment = &fleetstats.Deployment{Version: d.Version, Time: d.Time, Token: d.Token, RollbackTo: d.RollbackTo, Error: problem}
 			}
 			if !yield(s) {
 				return
@@ -54,35 +54,35 @@ func (o *Operator) Samples() iter.Seq[fleet.Sample] {
 }
 
 // Members implements fleet.Source.
-func (o *Operator) Members(ctx context.Context) (members []fleet.Member, _ error) {
+func (o *Operator) Members(ctx context.Context) (members []fleetstats.Member, _ error) {
 	listed, err := o.Roster.List(ctx)
 	if err != nil {
-		return []fleet.Member{{Instance: o.Roster.Self()}}, err
+		return []fleetstats.Member{{Instance: o.Roster.Self()}}, err
 	}
 	for _, instance := range listed {
-		members = append(members, fleet.Member{Instance: instance})
+		members = append(members, fleetstats.Member{Instance: instance})
 	}
 	for _, other := range o.Deployments.Reporters(ctx) {
-		if !slices.ContainsFunc(members, func(m fleet.Member) bool { return m.ID == other.ID }) {
-			members = append(members, fleet.Member{Instance: roster.Instance{ID: other.ID, Host: other.Host}, OlderRelease: true})
+		if !slices.ContainsFunc(members, func(m fleetstats.Member) bool { return m.ID == other.ID }) {
+			members = append(members, fleetstats.Member{Instance: roster.Instance{ID: other.ID, Host: other.Host}, OlderRelease: true})
 		}
 	}
 	return members, nil
 }
 
 // FleetView returns the last minute.
-func (o *Operator) FleetView(ctx context.Context, viewer fleet.Viewer) fleet.View {
+func (o *Operator) FleetView(ctx context.Context, viewer fleetstats.Viewer) fleetstats.View {
 	return o.Fleet.Snapshot(ctx).View(o.withoutDeletedTenants(viewer))
 }
 
 // FleetHistory returns the last hour.
-func (o *Operator) FleetHistory(ctx context.Context, viewer fleet.Viewer) fleet.Chart {
+func (o *Operator) FleetHistory(ctx context.Context, viewer fleetstats.Viewer) fleetstats.Chart {
 	return o.Fleet.Hour(ctx).Chart(o.withoutDeletedTenants(viewer))
 }
 
 // withoutDeletedTenants hides their namespaces, which remain in the reports and the history for a
 // while. A new tenant of the same name must not see them.
-func (o *Operator) withoutDeletedTenants(viewer fleet.Viewer) fleet.Viewer {
+func (o *Operator) withoutDeletedTenants(viewer fleetstats.Viewer) fleetstats.Viewer {
 	nameOf := viewer.NameOf
 	viewer.NameOf = func(storage string) (string, bool) {
 		if name := nsname.Parse(storage); name.Tenant != "" && name.ID != o.Catalog.ID(name.Tenant) {

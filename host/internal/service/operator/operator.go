@@ -18,7 +18,7 @@ import (
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/backend"
-	"github.com/cocache/cocache/host/internal/service/fleet"
+	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
 	"github.com/cocache/cocache/host/internal/service/reload"
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -27,7 +27,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/problem"
-	"github.com/cocache/cocache/internal/keystats"
+	"github.com/cocache/cocache/internal/diagnosis/keystats"
 	"github.com/cocache/cocache/internal/memshare"
 )
 
@@ -57,7 +57,7 @@ type Parts struct {
 // Operator is safe for concurrent use.
 type Operator struct {
 	Parts
-	Fleet *fleet.Monitor
+	Fleet *fleetstats.Monitor
 
 	wasReady atomic.Bool // Redis and all subscriptions have been up at some time
 }
@@ -65,7 +65,7 @@ type Operator struct {
 // New returns the operator of a service. shared is the Redis of the fleet, or nil with the embedded store.
 func New(p Parts, shared records.Redis) *Operator {
 	o := &Operator{Parts: p}
-	o.Fleet = fleet.New(shared, p.Roster.Self().ID, o)
+	o.Fleet = fleetstats.New(shared, p.Roster.Self().ID, o)
 	o.Fleet.KeyStats = p.KeyStats
 	p.Catalog.Subscribe(o.noteTenantChange)
 	p.Reloader.Watch = o.watchReload

@@ -10,7 +10,7 @@ import (
 	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
-	"github.com/cocache/cocache/internal/machinecode"
+	"github.com/cocache/cocache/host/internal/wasmhost/machinecode"
 	"github.com/cocache/cocache/runtime/l1"
 )
 

@@ -1,0 +1,206 @@
+package fleetstats
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/service/totals"
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+)
+
+// Traffic is the activity of the last minute. A count of zero is omitted.
+type Traffic struct {
+	totals.Counts
+	ReadsPerSecond  float64      `json:"readsPerSecond"`
+	LoadsPerSecond  float64      `json:"loadsPerSecond"`
+	WritesPerSecond float64      `json:"writesPerSecond"`
+	RedisLatency    *Percentiles `json:"redisLatency,omitempty"` // of the reads that Redis answered
+	LoadLatency     *Percentiles `json:"loadLatency,omitempty"`
+	MeanLoadSeconds float64      `json:"meanLoadSeconds,omitempty"`
+
+	EvictionsPerSecond float64 `json:"evictionsPerSecond,omitempty"` // from memory
+
+	// These describe the present.
+	PendingInvalidations int `json:"pendingInvalidations,omitempty"`
+	OpenCircuits         int `json:"openCircuits,omitempty"`
+
+	sum        usage
+	timedLoads uint64
+}
+
+// add includes the usage of one instance, which has its own period.
+func (t *Traffic) add(u usage, seconds float64) {
+	t.sum = t.sum.plus(u)
+	t.Counts, t.PendingInvalidations, t.OpenCircuits = t.sum.Counts, t.sum.PendingInvalidations, t.sum.OpenCircuits
+	t.ReadsPerSecond += float64(u.Reads) / seconds
+	t.LoadsPerSecond += float64(u.Loads) / seconds
+	t.WritesPerSecond += float64(u.Writes) / seconds
+	t.EvictionsPerSecond += float64(u.Evictions) / seconds
+	t.RedisLatency, t.LoadLatency = t.sum.RedisTimes.percentiles(figures.ReadBounds), t.sum.LoadTimes.percentiles(figures.LoadBounds)
+	t.LoadLatency = t.LoadLatency.atMost(t.sum.SlowestLoad)
+	t.timedLoads += u.timedLoads()
+	t.MeanLoadSeconds = float64(t.sum.LoadMicroseconds) / 1e6 / float64(max(t.timedLoads, 1))
+}
+
+// View is the fleet as one client may see it.
+type View struct {
+	// Instance is the "host/ID" of the instance that answers.
+	Instance string `json:"instance"`
+	// LocalOnly means that Redis did not answer, so the other instances are unknown.
+	LocalOnly bool `json:"localOnly,omitempty"`
+	// ReportsRefused means that Redis does not store reports, so instances may be missing without a trace.
+	ReportsRefused bool `json:"reportsRefused,omitempty"`
+	// Unreported counts the instances whose traffic is unknown.
+	Unreported int `json:"unreported,omitempty"`
+	// Truncated means that an instance has more active namespaces than it reports.
+	Truncated bool `json:"truncated,omitempty"`
+	// Instances is omitted for a client that does not see all namespaces.
+	Instances  []Instance  `json:"instances,omitempty"`
+	Total      Traffic     `json:"total"`
+	Namespaces []Namespace `json:"namespaces"` // sorted by name
+	// RedisSeconds is the median round trip to Redis of the instance SlowestToRedis.
+	RedisSeconds        float32 `json:"-"`
+	SlowestToRedis      string  `json:"-"`
+	FastestRedisSeconds float32 `json:"-"`
+}
+
+// Instance is one instance in a View.
+type Instance struct {
+	Member
+	Health
+	Traffic     *Traffic `json:"traffic,omitempty"`     // nil without a report
+	MemoryBytes int64    `json:"memoryBytes,omitempty"` // of the cached keys and values
+}
+
+// Namespace is the sum of one namespace over all instances. LastError and Deployment are the newest.
+type Namespace struct {
+	Description
+	LastErrorInstance string  `json:"lastErrorInstance,omitempty"`
+	Traffic           Traffic `json:"traffic"`
+	// Origins are those that got requests, sorted by name.
+	Origins []Origin `json:"origins,omitempty"`
+	// Instances is set only for Viewer.Detail. It omits other instances on which the namespace is idle.
+	Instances []Share `json:"instances,omitempty"`
+
+	Storage string       `json:"-"` // its storage name
+	Causes  cause.Counts `json:"-"`
+}
+
+// Share is the part of a namespace that is on one instance.
+type Share struct {
+	Instance    string  `json:"instance"`
+	Traffic     Traffic `json:"traffic"`
+	MemoryBytes int64   `json:"memoryBytes"`
+}
+
+// Viewer is a client.
+type Viewer struct {
+	// SeesAll gives access to the instances, and to totals that include every namespace.
+	SeesAll bool
+	// NameOf returns the client's name for a storage name, or false to hide the namespace.
+	NameOf func(storage string) (name string, visible bool)
+	// SeesKeys reports whether the client may see the keys of a namespace, given its name for it.
+	SeesKeys func(name string) bool
+	// Detail is the client's name of a namespace that a View breaks down by instance, and that a Chart
+	// shows alone.
+	Detail string
+}
+
+// View adds up the reports for a client.
+func (s *Snapshot) View(viewer Viewer) View {
+	v := View{LocalOnly: s.localOnly, ReportsRefused: s.refused, Namespaces: []Namespace{}}
+	byName := map[string]*Namespace{}
+	for i, member := range s.members {
+		r, instance := s.reports[i], member.Host+"/"+member.ID
+		if member.Self {
+			v.Instance = instance
+		}
+		if viewer.SeesAll {
+			v.Instances = append(v.Instances, instanceOf(member, r))
+		}
+		if r == nil {
+			v.Unreported++
+			continue
+		}
+		if !s.localOnly && r.RedisSeconds > 0 {
+			v.FastestRedisSeconds = min(cmp.Or(v.FastestRedisSeconds, r.RedisSeconds), r.RedisSeconds)
+			if r.RedisSeconds > v.RedisSeconds {
+				v.RedisSeconds, v.SlowestToRedis = r.RedisSeconds, instance
+			}
+		}
+		v.Truncated = v.Truncated || r.Omitted > 0
+		if viewer.SeesAll {
+			v.Total.add(r.Total, r.Seconds)
+		}
+		for _, part := range r.Namespaces {
+			name, visible := viewer.NameOf(part.Name)
+			if !visible {
+				continue
+			}
+			if !viewer.SeesAll {
+				v.Total.add(part.usage, r.Seconds)
+			}
+			if byName[name] == nil {
+				byName[name] = &Namespace{Description: Description{Name: name, Type: part.Type}, Storage: part.Name}
+			}
+			byName[name].add(part, r.Seconds, instance, name == viewer.Detail)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		v.Namespaces = append(v.Namespaces, *byName[name])
+	}
+	return v
+}
+
+func instanceOf(member Member, r *report) Instance {
+	if r == nil {
+		return Instance{Member: member}
+	}
+	i := Instance{Member: member, Health: r.Health, Traffic: new(Traffic), MemoryBytes: r.Total.MemoryBytes}
+	i.Traffic.add(r.Total, r.Seconds)
+	return i
+}
+
+func (n *Namespace) add(part namespaceReport, seconds float64, instance string, detail bool) {
+	n.Traffic.add(part.usage, seconds)
+	n.addOrigins(part.Origins)
+	for _, c := range part.Causes {
+		n.Causes.Add(c)
+	}
+	if n.Engine == "" {
+		n.Engine = part.Engine
+	}
+	if e := part.LastError; e != nil && (n.LastError == nil || e.At.After(n.LastError.At)) {
+		n.LastError, n.LastErrorInstance = e, instance
+	}
+	if n.StartError == "" && part.StartError != "" {
+		n.StartError = instance + ": " + part.StartError
+	}
+	if part.Deployment != nil {
+		n.addDeployment(*part.Deployment, instance)
+	}
+	if detail {
+		share := Share{Instance: instance, MemoryBytes: part.MemoryBytes}
+		share.Traffic.add(part.usage, seconds)
+		n.Instances = append(n.Instances, share)
+	}
+}
+
+// addDeployment keeps the newest deployment, and the error of the first instance that has one.
+func (n *Namespace) addDeployment(d Deployment, instance string) {
+	if d.Error != "" {
+		d.Error = instance + ": " + d.Error
+	}
+	if known := n.Deployment; known != nil {
+		if known.Error != "" {
+			d.Error = known.Error
+		}
+		if known.Time.After(d.Time) {
+			known.Error = d.Error
+			return
+		}
+	}
+	n.Deployment = &d
+}

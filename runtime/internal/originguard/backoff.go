@@ -1,0 +1,138 @@
+// Package originguard protects a failing source from repeated loads, with a backoff per key
+// and a circuit breaker per namespace. Both are local to one process.
+package originguard
+
+import (
+	"errors"
+	"hash/maphash"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stamp"
+)
+
+const (
+	freeFailures = 3 // consecutive failures that cause no pause
+	firstPause   = 100 * time.Millisecond
+	// MaxRetryDelay limits the delay that a loader can ask for.
+	MaxRetryDelay = 10 * time.Minute
+	// MaxKeys limits the keys in a Backoff or a Breaker. A further key replaces an arbitrary one.
+	MaxKeys = 10_000
+)
+
+var seed = maphash.MakeSeed()
+
+// Backoff spaces out the loads of keys that fail. The first few can be retried at once,
+// unless the loader asks for a delay; after that the pause doubles. It is safe for concurrent use.
+type Backoff struct {
+	Max time.Duration // the longest pause; not positive: no backoff
+
+	size atomic.Int32 // len(keys), so that healthy namespaces take no lock
+	mu   sync.Mutex
+	keys map[uint64]failure // by hash, which bounds the memory per key
+}
+
+type failure struct {
+	err   error
+	stamp stamp.Stamp // taken before the load
+	until time.Time
+	count int // of consecutive failures
+}
+
+// Check returns the key's last error while its pause lasts, and otherwise nil. current is
+// the key's last bump: an invalidation of the key or its namespace ends the pause.
+func (b *Backoff) Check(key string, current stamp.Stamp) error {
+	f, left := b.pause(key, current)
+	if left == 0 {
+		return nil
+	}
+	if retry := retryOf(f.err); retry != nil {
+		updated := *retry
+		updated.After = left
+		return cause.Mark(&updated, cause.Of(f.err))
+	}
+	return f.err
+}
+
+// Left returns the rest of the key's pause, or 0.
+func (b *Backoff) Left(key string, current stamp.Stamp) time.Duration {
+	_, left := b.pause(key, current)
+	return left
+}
+
+func (b *Backoff) pause(key string, current stamp.Stamp) (failure, time.Duration) {
+	if b.size.Load() == 0 {
+		return failure{}, 0
+	}
+	b.mu.Lock()
+	f, ok := b.keys[maphash.String(seed, key)]
+	b.mu.Unlock()
+	if !ok || f.stamp.Before(current) {
+		return failure{}, 0
+	}
+	return f, max(time.Until(f.until), 0)
+}
+
+// Failed records a failed load that began under the stamp began, and returns the pause. current is
+// as for Check.
+func (b *Backoff) Failed(key string, began, current stamp.Stamp, err error) time.Duration {
+	if b.Max <= 0 {
+		return 0
+	}
+	hash, now := maphash.String(seed, key), time.Now()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	last, known := b.keys[hash]
+	count := 1
+	if known && !last.stamp.Before(current) && now.Sub(last.until) < time.Minute {
+		count += last.count
+	}
+	var pause time.Duration
+	if doublings := count - freeFailures - 1; doublings >= 0 {
+		pause = min(firstPause<<min(doublings, 30), b.Max)
+	}
+	if retry := retryOf(err); retry != nil && retry.After > 0 {
+		pause = min(retry.After, MaxRetryDelay)
+	}
+	if !known {
+		b.keys = withRoom(b.keys)
+	}
+	b.keys[hash] = failure{err: err, stamp: began, until: now.Add(pause), count: count}
+	b.size.Store(int32(len(b.keys)))
+	return pause
+}
+
+// withRoom returns keys, or a new map if it is nil, with room for one more entry.
+func withRoom[V any](keys map[uint64]V) map[uint64]V {
+	if keys == nil {
+		return map[uint64]V{}
+	}
+	for hash := range keys {
+		if len(keys) < MaxKeys {
+			break
+		}
+		delete(keys, hash)
+	}
+	return keys
+}
+
+// Succeeded forgets the key's failures.
+func (b *Backoff) Succeeded(key string) {
+	if b.size.Load() == 0 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.keys, maphash.String(seed, key))
+	b.size.Store(int32(len(b.keys)))
+}
+
+func retryOf(err error) *loader.Error {
+	if e, ok := errors.AsType[*loader.Error](err); ok && e.Kind == loader.Retry {
+		return e
+	}
+	return nil
+}
