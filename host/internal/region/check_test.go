@@ -18,7 +18,8 @@ import (
 
 func check(t *testing.T, url, fields string) error {
 	t.Helper()
-	cfg, err := load(fmt.Sprintf("version: 1\nnamespaces: { users: {} }\nregion: { name: eu, peers: { us: { url: %q, token: secret, %s } } }", url, fields))
+	text := fmt.Sprintf("version: 1\nnamespaces: { users: {} }\nregion: { name: eu, peers: { us: { url: %q, token: secret, %s } } }", url, fields)
+	cfg, err := config.Load("config.yaml", strings.NewReader(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,11 +1,9 @@
-package region_test
+package peers_test
 
 import (
 	"encoding/json"
 	"strings"
 	"testing"
-
-	"github.com/cocache/cocache/host/internal/region"
 )
 
 func TestAdminDocumentListsThePositionWhereItIsReturned(t *testing.T) {
@@ -24,8 +22,8 @@ func TestAdminDocumentListsThePositionWhereItIsReturned(t *testing.T) {
 		eu.api(204, "PUT users/keys/7", "2") // differs from what the loader returns
 		after(t, eu.admin(200, "POST namespaces/users/"+strings.Replace(route, "{key}", "7", 1), ""))
 		path, _, _ := strings.Cut(route, "?")
-		if doc.Paths["/admin/v1/namespaces/{namespace}/"+path]["post"].Responses["200"].Headers[region.PositionHeader] == nil {
-			t.Errorf("the document of %s lacks the header %s", path, region.PositionHeader)
+		if doc.Paths["/admin/v1/namespaces/{namespace}/"+path]["post"].Responses["200"].Headers[positionHeader] == nil {
+			t.Errorf("the document of %s lacks the header %s", path, positionHeader)
 		}
 	}
 }

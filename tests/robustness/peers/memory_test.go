@@ -1,4 +1,4 @@
-package region_test
+package peers_test
 
 import (
 	"encoding/json"

@@ -1,4 +1,5 @@
-package region_test
+// Package peers_test checks how regions exchange invalidations, with whole services in the test's process.
+package peers_test
 
 import (
 	"encoding/hex"
@@ -15,7 +16,6 @@ import (
 	"github.com/cocache/cocache/host"
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/redistest"
@@ -26,6 +26,8 @@ import (
 const (
 	appToken  = "app-token"
 	peerToken = "peer-token"
+
+	positionHeader = "Cocache-Position"
 )
 
 func digest(token string) string {
@@ -177,11 +179,11 @@ func bearer(token string) string { return "Authorization: Bearer " + token }
 // after returns the header with which a read sees a write.
 func after(t *testing.T, write servicetest.Response) string {
 	t.Helper()
-	position := write.Header.Get(region.PositionHeader)
+	position := write.Header.Get(positionHeader)
 	if position == "" {
 		t.Fatalf("the response has no position: %+v", write)
 	}
-	return region.PositionHeader + ": " + position
+	return positionHeader + ": " + position
 }
 
 func contains(t *testing.T, text, part string) {

@@ -1,4 +1,4 @@
-package region_test
+package peers_test
 
 import (
 	"fmt"
@@ -11,7 +11,6 @@ import (
 	goredis "github.com/redis/go-redis/v9"
 
 	"github.com/cocache/cocache/host/admin"
-	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
@@ -65,7 +64,7 @@ func TestWhatIsShared(t *testing.T) {
 	kept := []string{"framework", "local", "carts"}
 	for _, name := range kept {
 		us.api(204, "PUT "+name+"/keys/7", "1")
-		if r := eu.api(204, "PUT "+name+"/keys/7", "2"); r.Header.Get(region.PositionHeader) != "" {
+		if r := eu.api(204, "PUT "+name+"/keys/7", "2"); r.Header.Get(positionHeader) != "" {
 			t.Errorf("a put to %s has a position", name)
 		}
 	}
@@ -108,14 +107,14 @@ namespaces: { shop: { loader: { http: { origin: %q } } } }`, origin.URL), patien
 	const host = "Host: shop.example"
 	contains(t, us.send("proxy", 200, "GET /cart", "", host).Body, "version 0")
 	write := eu.send("proxy", 200, "POST /cart", "{}", host, "Origin: https://app.example")
-	contains(t, write.Header.Get("Access-Control-Expose-Headers"), region.PositionHeader)
+	contains(t, write.Header.Get("Access-Control-Expose-Headers"), positionHeader)
 	contains(t, us.send("proxy", 200, "GET /cart", "", host, after(t, write)).Body, "version 1")
 
 	version.Add(1) // a position skips memory, but never causes a load
 	again := us.send("proxy", 200, "GET /cart", "", host, after(t, write))
 	contains(t, again.Body, "version 1")
 	contains(t, again.Header.Get("Cache-Status"), "cocache-l1; hit")
-	contains(t, us.send("proxy", 400, "GET /cart", "", host, region.PositionHeader+": now").Body, "invalid-position")
+	contains(t, us.send("proxy", 400, "GET /cart", "", host, positionHeader+": now").Body, "invalid-position")
 }
 
 func TestPartition(t *testing.T) {
@@ -219,7 +218,7 @@ func TestInvalidPositions(t *testing.T) {
 		"eu:1-0, ap:1-0":              "region ap is not a peer",
 		strings.Repeat("eu:1-0,", 17): "more than 16",
 	} {
-		body := eu.api(400, "GET users/keys/7", "", region.PositionHeader+": "+position).Body
+		body := eu.api(400, "GET users/keys/7", "", positionHeader+": "+position).Body
 		contains(t, body, "invalid-position")
 		contains(t, body, want)
 	}
@@ -231,7 +230,7 @@ func TestQueuedRecord(t *testing.T) {
 	eu, us := connect(t, newSite(t, "eu", redis.Addr), newSite(t, "us", redistest.Start(t).Addr), "namespaces: { users: {} }", patient)
 	eu.api(404, "GET users/keys/7", "", after(t, us.api(204, "PUT users/keys/7", "1")))
 	redis.Do(t, "ACL", "SETUSER", "default", "-xadd")
-	if r := eu.api(202, "PUT users/keys/7", "2"); r.Header.Get(region.PositionHeader) != "" {
+	if r := eu.api(202, "PUT users/keys/7", "2"); r.Header.Get(positionHeader) != "" {
 		t.Error("a queued write has a position")
 	}
 	eu.api(202, "DELETE users/keys/8", "")
