@@ -32,12 +32,13 @@ type world struct {
 	wire    func() *wire.Wire // a new one to this world's Redis
 	server  *redistest.Server // nil where it is embedded
 	virtual bool              // time is: exact moments can be told
+	began   time.Time
 	source  *source
 	raw     rueidis.Client // as a stranger sees Redis
 }
 
 func newWorld(t *testing.T, newWire func() *wire.Wire, server *redistest.Server) *world {
-	w := &world{T: t, wire: newWire, server: server, virtual: server == nil, source: &source{}}
+	w := &world{T: t, wire: newWire, server: server, virtual: server == nil, began: time.Now(), source: &source{}}
 	w.raw = w.client(newWire())
 	return w
 }
@@ -383,12 +384,13 @@ func (w *world) life(key string) time.Duration {
 	}
 }
 
-// near checks a life that began at most a moment ago: exact in virtual time.
+// near checks a TTL that was set a moment ago. That is exact in virtual time. In real time, a busy
+// machine can have used up as much of it as has passed since the world began.
 func (w *world) near(what string, got, want time.Duration) {
 	w.Helper()
-	slack := time.Second
-	if w.virtual {
-		slack = 5 * time.Millisecond
+	slack := 5 * time.Millisecond
+	if !w.virtual {
+		slack += time.Since(w.began)
 	}
 	if got > want || got < want-slack {
 		w.Fatalf("%s is %v, want %v", what, got, want)
