@@ -29,7 +29,10 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	prereq.Suite("system")
+	goleak.VerifyTestMain(m)
+}
 
 // server serves every type of namespace on one address.
 type server struct {

@@ -26,6 +26,7 @@ import (
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -38,7 +39,10 @@ var (
 // binary is what TestMain built.
 var binary string
 
-func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
+func TestMain(m *testing.M) {
+	prereq.Suite("slow")
+	os.Exit(buildAndRun(m))
+}
 
 func buildAndRun(m *testing.M) int {
 	dir, err := os.MkdirTemp("", "cocache-cluster-")

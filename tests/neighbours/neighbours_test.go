@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	_ "github.com/cocache/cocache/host" // which the binary is made of: a change of it is one of these tests
+	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -30,6 +31,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	prereq.Suite("slow")
 	os.Exit(buildAndRun(m))
 }
 

@@ -36,6 +36,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	prereq.Suite("slow")
 	os.Exit(m.Run())
 }
 

@@ -62,7 +62,10 @@ import (
 // Where TestMain put what it built.
 var binaries, sources string
 
-func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
+func TestMain(m *testing.M) {
+	prereq.Suite("system")
+	os.Exit(buildAndRun(m))
+}
 
 func buildAndRun(m *testing.M) int {
 	var err error

@@ -36,6 +36,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (
@@ -46,6 +47,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	prereq.Suite("slow")
 	debug.SetGCPercent(400) // histories are short, and make much garbage
 	began := time.Now()
 	if m.Run() != 0 || *write == "" {

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/cocache/cocache/host/loading"
+	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // worker is the command line that makes this binary run scripts.
@@ -34,6 +35,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	prereq.Suite("system")
 	goleak.VerifyTestMain(m)
 }
 

@@ -25,6 +25,7 @@ import (
 var binary string
 
 func TestMain(m *testing.M) {
+	prereq.Suite("system")
 	dir, err := os.MkdirTemp("", "applications")
 	if err != nil {
 		log.Fatal(err)

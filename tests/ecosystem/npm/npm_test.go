@@ -125,6 +125,7 @@ const workerArgument = "js-worker"
 // TestMain lets the test binary serve as the sandboxed worker.
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || os.Args[1] != workerArgument {
+		prereq.Suite("system")
 		os.Exit(m.Run())
 	}
 	if err := worker.Serve(); err != nil {

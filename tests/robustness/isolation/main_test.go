@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -25,6 +26,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	prereq.Suite("system")
 	os.Exit(buildAndRun(m))
 }
 

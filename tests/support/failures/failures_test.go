@@ -25,7 +25,7 @@ func newCheckout(t *testing.T, tests map[string]string) checkout {
 	c := checkout{t, t.TempDir()}
 	servicetest.WriteFile(t, c.dir, "go.mod", "module "+module+"\n\ngo 1.26\n")
 	for _, file := range []string{
-		".ci/run", "tests/run", "tests/tools/failures.sh", "tests/tools/repeat.sh", "tests/tools/timing.sh",
+		".ci/run", "tests/run", "tests/tools/failures.sh", "tests/tools/packages.sh", "tests/tools/repeat.sh", "tests/tools/timing.sh",
 		"tests/support/failures/main.go", "tests/support/failures/parse.go",
 	} {
 		path := servicetest.WriteFile(t, c.dir, file, servicetest.ReadFile(t, filepath.Join("../../..", file)))
@@ -47,7 +47,7 @@ func (c checkout) writeTests(pkg, body string) {
 func (c checkout) run(command string) (output string, passed bool) {
 	cmd := exec.Command("bash", "-c", command)
 	cmd.Dir = c.dir
-	cmd.Env = append(cmd.Environ(), "COCACHE_TEST_RUNNER=")
+	cmd.Env = append(cmd.Environ(), "COCACHE_TEST_RUNNER=", "COCACHE_TEST_ONCE=")
 	out, err := cmd.CombinedOutput()
 	return string(out), err == nil
 }
@@ -85,10 +85,10 @@ func TestParent(t *testing.T) {
 }`
 
 func TestSummaryHasTheAssertionAndACommandThatRepeatsIt(t *testing.T) {
-	c := newCheckout(t, map[string]string{"nested": nestedFailure})
+	c := newCheckout(t, map[string]string{"runtime/nested": nestedFailure})
 	for _, command := range []string{"./tests/run", "./tests/run -v"} {
 		summary := c.summary(command)
-		c.want(summary, "./nested TestParent/it's_a+b\n", "got 1, want 2")
+		c.want(summary, "./runtime/nested TestParent/it's_a+b\n", "got 1, want 2")
 		commands := repeatCommand.FindAllStringSubmatch(summary, -1)
 		if len(commands) != 1 || strings.Contains(summary, "harmless") || strings.Count(summary, "\n") > 50 {
 			t.Fatalf("%s: want one short entry:\n%s", command, summary)
@@ -104,7 +104,7 @@ func TestSummaryHasFailuresWithoutAnAssertion(t *testing.T) {
 		"leaks":   `func TestMain(m *testing.M) { m.Run(); println("found a goroutine"); os.Exit(1) }`,
 		"invalid": `func TestInvalid(t *testing.T) { missing() }`,
 	})
-	c.want(c.summary("./tests/run -timeout 5s"),
+	c.want(c.summary("./tests/run unit -timeout 5s"),
 		"./panics TestPanics\n    panic: the cause", "only ./panics -parallel 4 -timeout=5s -run '^TestPanics$'",
 		"./hangs\n    panic: test timed out", "TestHangs (5s)",
 		"./leaks\n", "found a goroutine",
@@ -117,10 +117,10 @@ func TestCIEndsWithTheFailuresOfEveryStage(t *testing.T) {
 	if os.Geteuid() == 0 { // .ci/run would test a copy as another user
 		prereq.Missing(t, "an ordinary user", "do not run the tests as root")
 	}
-	c := newCheckout(t, map[string]string{"nested": nestedFailure, "tests/other": `func TestOther(t *testing.T) { t.Error("other") }`})
+	c := newCheckout(t, map[string]string{"runtime/nested": nestedFailure, "tests/other": `func TestOther(t *testing.T) { t.Error("other") }`})
 	output, passed := c.run(".ci/run short system")
 	_, summary, _ := strings.Cut(output, "=== summary")
-	c.want(summary, "got 1, want 2", "Repeat: .ci/run only ./nested", "Repeat: .ci/run only ./tests/other")
+	c.want(summary, "got 1, want 2", "Repeat: .ci/run only ./runtime/nested", "Repeat: .ci/run only ./tests/other")
 	if passed {
 		t.Error("the run passed")
 	}

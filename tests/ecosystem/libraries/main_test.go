@@ -1,0 +1,12 @@
+package libraries
+
+import (
+	"testing"
+
+	"github.com/cocache/cocache/tests/support/prereq"
+)
+
+func TestMain(m *testing.M) {
+	prereq.Suite("libraries")
+	m.Run()
+}

@@ -1,0 +1,12 @@
+package compat_test
+
+import (
+	"testing"
+
+	"github.com/cocache/cocache/tests/support/prereq"
+)
+
+func TestMain(m *testing.M) {
+	prereq.Suite("compat")
+	m.Run()
+}

@@ -1,0 +1,12 @@
+package install_test
+
+import (
+	"testing"
+
+	"github.com/cocache/cocache/tests/support/prereq"
+)
+
+func TestMain(m *testing.M) {
+	prereq.Suite("install")
+	m.Run()
+}
