@@ -42,18 +42,15 @@ func namespacesConfig(t testing.TB, dir string, redis *redistest.Server, heartbe
 // reportIdleMessages counts the deliveries to idle services, for this build and release 0.1.0.
 func reportIdleMessages(t *testing.T, w *bytes.Buffer) {
 	current, old := buildService(t), released.First().Binary(t)
-	p := plot{title: idleName, what: "idle instances", steps: []int{5, 10, 20, 40}, unit: "messages per heartbeat"}
 	fmt.Fprintf(w, "## %s\n\n| instances | messages per heartbeat | release 0.1.0 | per instance, ≤ 1.20 |\n|---|---|---|---|\n", idleName)
-	for _, n := range p.steps {
+	for _, n := range []int{5, 10, 20, 40} {
 		var ours, theirs float64
 		t.Run(fmt.Sprint(n), func(t *testing.T) { ours = idleMessages(t, current, n) })
 		t.Run(fmt.Sprint(n, " released"), func(t *testing.T) { theirs = idleMessages(t, old, n) })
-		p.add("this build", ours)
-		p.add("release 0.1.0", theirs)
 		each := ours / float64(n)
 		fmt.Fprintf(w, "| %d | %.0f | %.0f | %.2f %s |\n", n, ours, theirs, each, verdictOf(each <= 1.2))
 	}
-	fmt.Fprintf(w, "\n%s\n\n", p.keep(t))
+	fmt.Fprintln(w)
 }
 
 // idleMessages returns the deliveries per heartbeat: each publication times its channel's subscribers.
@@ -112,11 +109,10 @@ func reportUnusedNamespaces(t *testing.T, w *bytes.Buffer) {
 	t.Run("compile", func(t *testing.T) {
 		shell.Serve(t, binary, namespacesConfig(t, dir, redistest.Start(t), 5*time.Second, 1, loaders[2].definition))
 	})
-	p := plot{title: unusedName, what: "configured namespaces", steps: []int{used, 1000, 10_000}, unit: "MB resident"}
 	fmt.Fprintf(w, "## %s\n\nMemory is that of the main process, without JS workers.\n\n"+
 		"| loaders | namespaces | subscriptions | goroutines | resident memory | time until ready, ≤ 10 s |\n|---|---|---|---|---|---|\n", unusedName)
 	for _, l := range loaders {
-		for _, n := range p.steps {
+		for _, n := range []int{used, 1000, 10_000} {
 			t.Run(fmt.Sprint(l.name, " ", n), func(t *testing.T) {
 				redis := redistest.Start(t)
 				config, began := namespacesConfig(t, dir, redis, 5*time.Second, n, l.definition), time.Now()
@@ -130,11 +126,10 @@ func reportUnusedNamespaces(t *testing.T, w *bytes.Buffer) {
 				}
 				resident := numberIn(t, servicetest.ReadFile(t, fmt.Sprintf("/proc/%d/status", service.PID())), `VmRSS:\s+(\d+)`) * 1024 / 1e6
 				goroutines := numberIn(t, servicetest.Do(t, service.Admin, "GET /metrics", "").Body, `(?m)^go_goroutines (\d+)`)
-				p.add(l.name, resident)
 				fmt.Fprintf(w, "| %s | %d | %d | %.0f | %.0f MB | %s %s |\n", l.name, n, strings.Count(redis.Do(t, "PUBSUB", "CHANNELS"), "cocache:"),
 					goroutines, resident, duration(float64(took)), verdictOf(took <= 10*time.Second))
 			})
 		}
 	}
-	fmt.Fprintf(w, "\n%s\n\n", p.keep(t))
+	fmt.Fprintln(w)
 }

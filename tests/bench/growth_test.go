@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
@@ -22,7 +20,7 @@ import (
 // growth is a row that is asked again as something grows.
 type growth struct {
 	name    string
-	what    string // grows; the name of its plot
+	what    string // grows
 	steps   []int
 	workers int
 	// flat wants the first side to cost at most a fifth more than the second, which does the same
@@ -41,31 +39,30 @@ var growths = []growth{
 }
 
 func (g growth) report(t *testing.T, w *bytes.Buffer) {
-	p := plot{title: g.name, what: g.what, steps: g.steps}
 	var table strings.Builder
+	var names []string
 	for _, step := range g.steps {
 		t.Run(strconv.Itoa(step), func(t *testing.T) {
-			fmt.Fprintf(&table, "| %d | %s |\n", step, strings.Join(g.measure(t, step, &p), " | "))
+			var cells []string
+			names, cells = g.measure(t, step)
+			fmt.Fprintf(&table, "| %d | %s |\n", step, strings.Join(cells, " | "))
 		})
 	}
-	heads := []string{g.what}
-	for _, l := range p.lines {
-		heads = append(heads, l.name)
-	}
+	heads := append([]string{g.what}, names...)
 	if heads = append(heads, "Redis commands per read of the first"); g.flat {
 		heads = append(heads, "first to second, ≤ 1.20")
 	}
-	fmt.Fprintf(w, "## %s\n\n| %s |\n|%s\n%s\n%s\n\n", g.name, strings.Join(heads, " | "), strings.Repeat("---|", len(heads)), &table, p.keep(t))
+	fmt.Fprintf(w, "## %s\n\n| %s |\n|%s\n%s\n", g.name, strings.Join(heads, " | "), strings.Repeat("---|", len(heads)), &table)
 }
 
-// measure adds a step to the plot, and answers the cells of its row.
-func (g growth) measure(t testing.TB, step int, p *plot) (cells []string) {
+// measure returns the names of a step's sides, and the cells of its row.
+func (g growth) measure(t testing.TB, step int) (names, cells []string) {
 	s, r := redistest.Start(t), row{workers: g.workers}
 	sides := g.open(t, s, step)
 	runtime.GC()
 	samples := inTurn(sides, func(s side) sample { return r.measure(t, s, *slice/2) })
 	for i, side := range sides {
-		p.add(side.name, medianTime(samples[i]))
+		names = append(names, side.name)
 		cells = append(cells, duration(medianTime(samples[i])))
 	}
 	n, before := 1+int(float64(*slice)/medianTime(samples[0]))/g.workers, commands(t, s)
@@ -75,18 +72,7 @@ func (g growth) measure(t testing.TB, step int, p *plot) (cells []string) {
 		c := cost(samples[0], samples[1])
 		cells = append(cells, fmt.Sprintf("%.2f %s", c, verdictOf(c <= 1.2)))
 	}
-	return cells
-}
-
-// keep writes the plot beside the results, if those are written, and answers how they show it.
-func (p *plot) keep(t testing.TB) string {
-	file := "plots/" + strings.ToLower(strings.ReplaceAll(p.what, " ", "-")) + ".svg"
-	if *write != "" {
-		if err := os.WriteFile(filepath.Join(filepath.Dir(*write), file), p.svg(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return fmt.Sprintf("![%s](%s)", p.title, file)
+	return names, cells
 }
 
 // fromL2 reads the items of all caches by chance.

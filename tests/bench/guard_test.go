@@ -88,7 +88,7 @@ func TestCommandsPerOperation(t *testing.T) {
 }
 
 // TestCommandsOfAside counts the peer of the cold miss in the same way, so that
-// the figures in RESULTS.md can be checked.
+// the figures of TestRatios can be checked.
 func TestCommandsOfAside(t *testing.T) {
 	const n = 200
 	s := redistest.Start(t)

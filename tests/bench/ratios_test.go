@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
 )
 
@@ -21,7 +19,6 @@ var (
 	rounds = flag.Int("rounds", 0, "TestRatios: rounds per row; 0 skips the rows")
 	slice  = flag.Duration("slice", 100*time.Millisecond, "TestRatios: time of one side in one round")
 	only   = flag.String("only", "", "TestRatios: rows whose name has this in it")
-	write  = flag.String("write", "", "TestRatios: file to write the figures to")
 )
 
 // questions are those that make a table of their own.
@@ -71,38 +68,8 @@ func TestRatios(t *testing.T) {
 			t.Run(g.name, func(t *testing.T) { g.report(t, &table) })
 		}
 	}
-	t.Log("\n" + table.String())
-	if *write == "" {
-		return
-	}
-	if err := os.WriteFile(*write, []byte(header(t)+table.String()), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func header(t testing.TB) string {
-	return fmt.Sprintf(`# Results
-
-%s; %d cores, shared with other work; %s, %s/%s; %s on the same cores. The command:
-
-    %s
-
-Times are min / median / max over %d rounds. CPU time and allocations are per operation, for this process. A lower cost and a higher speed
-are better. [The README](README.md) describes the method, the workloads and the missed targets.
-
-`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		redistest.Version(t), "go test -run TestRatios -timeout 20m "+arguments(), *rounds)
-}
-
-func arguments() string {
-	var set []string
-	flag.Visit(func(f *flag.Flag) {
-		switch f.Name {
-		case "rounds", "slice", "write":
-			set = append(set, "-"+f.Name+" "+f.Value.String())
-		}
-	})
-	return strings.Join(set, " ")
+	t.Logf("Times are min / median / max over %d rounds. CPU time and allocations are per operation, for this process. "+
+		"A lower cost and a higher speed are better.\n\n%s", *rounds, &table)
 }
 
 // sample is one side's slice of one round, per operation.

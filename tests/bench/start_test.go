@@ -103,8 +103,7 @@ func reportStart(t *testing.T, w *bytes.Buffer) {
 	cold := startOnce(t, tenantsConfig(t, module, 1), cache)
 	fmt.Fprintf(w, "## %s\n\n| namespaces | start time | peak memory | target | |\n|---|---|---|---|---|\n", startName)
 	fmt.Fprintf(w, "| 1, nothing compiled yet | %s | %d MB | | |\n", duration(float64(cold.Took)), cold.Peak/1e6)
-	p := plot{title: startName, what: "namespaces at start", steps: []int{1, 10, tenants, 1000}}
-	for _, n := range p.steps {
+	for _, n := range []int{1, 10, tenants, 1000} {
 		config := tenantsConfig(t, module, n)
 		var starts []started
 		for range *rounds {
@@ -114,10 +113,9 @@ func reportStart(t *testing.T, w *bytes.Buffer) {
 		if n == tenants {
 			want, verdict = "≤ 1 s, ≤ 150 MB", verdictOf(medianTime(took(starts)) <= float64(time.Second) && mostMemory(starts) <= 150e6)
 		}
-		p.add("until it is open", medianTime(took(starts)))
 		fmt.Fprintf(w, "| %d | %s | %d MB | %s | %s |\n", n, spread(took(starts)), mostMemory(starts)/1e6, want, verdict)
 	}
-	fmt.Fprintf(w, "\n%s\n\n", p.keep(t))
+	fmt.Fprintln(w)
 }
 
 func took(all []started) []sample {

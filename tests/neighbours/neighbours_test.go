@@ -5,7 +5,7 @@
 // the others are answered is measured by itself, on a machine that does nothing else:
 //
 //	go test ./tests/neighbours    counts
-//	./tests/run neighbours        times; writes RESULTS.md
+//	./tests/run neighbours        times
 package neighbours
 
 import (

@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +17,6 @@ var (
 	roundTime = flag.Duration("round", 4*time.Second, "TestP99: time of each part of a round")
 	only      = flag.String("only", "", "TestP99: noises whose name has this in it")
 	binary    = flag.String("binary", "", "test this cocache-run instead of the one that is built")
-	write     = flag.String("write", "", "TestP99: file to write the results to")
 )
 
 // noise is a tenant that asks for too much.
@@ -95,11 +93,6 @@ func TestP99(t *testing.T) {
 		})
 	}
 	t.Log(page.text(m))
-	if *write != "" {
-		if err := os.WriteFile(*write, []byte(page.text(m)), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
 
 // round is the parts of one round.

@@ -9,15 +9,9 @@ import (
 	"time"
 )
 
-// most is how many times as late the slowest hundredth of the others' answers may be beside
-// a noisy tenant.
-const most = 1.1
-
 const heading = `# Results
 
-%s; %d cores; %s, %s/%s; Redis, service and clients on the same cores; %.0f min. The command:
-
-    ./tests/run neighbours -rounds %d -write RESULTS.md
+%s; %d cores; %s, %s/%s; Redis, service and clients on the same cores; %.0f min.
 
 Other programs had %.0f %% of one core at most during the rounds that count; %d rounds were discarded and repeated.
 
@@ -44,7 +38,7 @@ second that nobody has read; it may load %d at once, and its clients leave after
 |---|---|---|---|
 `
 
-// page is what becomes RESULTS.md.
+// page is what TestP99 prints.
 type page struct {
 	began           time.Time
 	requests, loads strings.Builder
@@ -79,6 +73,6 @@ func spread(all []float64) string {
 
 func (p *page) text(m *machine) string {
 	return fmt.Sprintf(heading, p.began.Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		time.Since(p.began).Minutes(), *rounds, 100*m.most, m.thrown) +
+		time.Since(p.began).Minutes(), 100*m.most, m.thrown) +
 		fmt.Sprintf(requestsHeading, *rounds) + p.requests.String() + fmt.Sprintf(loadsHeading, places) + p.loads.String()
 }

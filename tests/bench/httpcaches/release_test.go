@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -20,7 +18,7 @@ import (
 	"github.com/cocache/cocache/tests/support/released"
 )
 
-var routeResults = flag.String("route-results", "", "compare routes and keys with those of the last release, and write the table to this file")
+var compareRelease = flag.Bool("compare-release", false, "compare routes and keys with those of the last release")
 
 // Scripts for wrk.
 const (
@@ -51,7 +49,7 @@ type routeBench struct {
 
 // TestRoutes compares hits and misses through a route, and hits of the key API, with release 0.5.0.
 func TestRoutes(t *testing.T) {
-	prereq.OptIn(t, *routeResults != "", "-route-results FILE")
+	prereq.OptIn(t, *compareRelease, "-compare-release")
 	if *binary == "" {
 		*binary = harness.Build(t)
 	}
@@ -105,11 +103,7 @@ func TestRoutes(t *testing.T) {
 		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders+manyOptions),
 		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders))
 
-	page := fmt.Sprintf("# Routes and keys\n\n`go test -C tests/bench ./httpcaches -v -run TestRoutes -route-results ROUTES.md` with %s on %d %s CPUs, "+
-		"which the instance shares with wrk, Redis and the origin.\nResponses have 1 KiB. %s\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, harness.CompareMethod, &b.table)
-	t.Log("\n" + page)
-	harness.Check(t, os.WriteFile(*routeResults, []byte(page), 0o644))
+	t.Logf("Responses have 1 KiB. %s\n\n%s", harness.CompareMethod, &b.table)
 }
 
 func (b *routeBench) start(binary, route string) *harness.Server {

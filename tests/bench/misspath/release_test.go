@@ -5,8 +5,6 @@ package misspath
 import (
 	"flag"
 	"fmt"
-	"os"
-	"runtime"
 	"strconv"
 	"testing"
 	"time"
@@ -17,7 +15,7 @@ import (
 	"github.com/cocache/cocache/tests/support/released"
 )
 
-var releaseResults = flag.String("release-results", "", "compare loads with those of the last release, and write the table to this file")
+var compareRelease = flag.Bool("compare-release", false, "compare loads with those of the last release")
 
 // plainScripts is how many of them the start and the memory are measured with.
 const plainScripts = 41
@@ -29,7 +27,7 @@ type releaseBench struct {
 
 // TestRelease compares the cost of loads with that of release 0.5.0.
 func TestRelease(t *testing.T) {
-	prereq.OptIn(t, *releaseResults != "", "-release-results FILE")
+	prereq.OptIn(t, *compareRelease, "-compare-release")
 	b := &releaseBench{ours: *binary, release: released.Version("0.5.0").Binary(t)}
 	if b.ours == "" {
 		b.ours = harness.Build(t)
@@ -52,13 +50,10 @@ func TestRelease(t *testing.T) {
 	}
 	t.Run("plain scripts", b.comparePlainScripts)
 
-	page := fmt.Sprintf(releaseReport, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, harness.CompareMethod, plainScripts, &b.table)
-	t.Log("\n" + page)
-	harness.Check(t, os.WriteFile(*releaseResults, []byte(page), 0o644))
+	t.Logf(releaseReport, harness.CompareMethod, plainScripts, &b.table)
 }
 
-const releaseReport = "# Loads, relative to release 0.5.0\n\n`go test -C tests/bench ./misspath -v -run TestRelease -release-results RELEASE.md` " +
-	`with %s on %d %s CPUs, which the service shares with wrk, Redis and the origin.
+const releaseReport = `Loads, relative to release 0.5.0.
 The settings are the defaults. Each loader but the plain script fetches 1 KiB from an origin that answers at once. The HTTPS origin uses HTTP/2.
 CPU time includes the workers and Redis. %s
 

@@ -4,9 +4,6 @@ package tenants
 
 import (
 	"flag"
-	"fmt"
-	"os"
-	"runtime"
 	"testing"
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
@@ -16,11 +13,11 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-var hitResults = flag.String("hit-results", "", "run the benchmark of hits with a tenant's token and write the table to this file")
+var compareRelease = flag.Bool("compare-release", false, "compare hits with a tenant's token with those of release 0.3.0")
 
 // TestHitsWithAToken measures what a tenant's account costs a hit. Release 0.3.0 has no accounts.
 func TestHitsWithAToken(t *testing.T) {
-	prereq.OptIn(t, *hitResults != "", "-hit-results FILE")
+	prereq.OptIn(t, *compareRelease, "-compare-release")
 	if *binary == "" {
 		*binary = harness.Build(t)
 	}
@@ -35,9 +32,5 @@ func TestHitsWithAToken(t *testing.T) {
 	}
 	var table harness.Table
 	table.Compare(t, "Hits per second, relative to release 0.3.0", 0.95, start(*binary), start(released.Version("0.3.0").Binary(t)))
-	page := fmt.Sprintf("# Hits with a tenant's token\n\n`go test -C tests/bench ./tenants -v -run TestHitsWithAToken -hit-results HITS.md` with %s on %d %s CPUs, which the instance shares with wrk.\n"+
-		"The value has 1 KiB. %s\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, harness.CompareMethod, &table)
-	t.Log("\n" + page)
-	harness.Check(t, os.WriteFile(*hitResults, []byte(page), 0o644))
+	t.Logf("The value has 1 KiB. %s\n\n%s", harness.CompareMethod, &table)
 }

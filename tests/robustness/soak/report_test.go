@@ -29,14 +29,14 @@ func (r report) markdown(failed bool) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { b.WriteString(fmt.Sprintf(format, args...) + "\n") }
 	line("# Soak test\n")
-	line("Written by `./tests/run soak`. Two instances, and a third in a region that follows theirs, ran with Redis and PostgreSQL for %s, on %s/%s with %d CPUs and %s. The run %s.",
+	line("Two instances, and a third in a region that follows theirs, ran with Redis and PostgreSQL for %s, on %s/%s with %d CPUs and %s. The run %s.",
 		r.duration, runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.Version(), verdict)
 	line("\nA fourth instance is crowded: it has its own Redis, and is asked for pages of 20 bytes to 86 KB that take ten times its budget of 16 MiB.")
 
 	if len(r.trends) > 0 {
 		line("\n## Resources\n")
 		line("Each figure is the median of one quarter of the run, sampled every %s. The first quarter is the warm-up.", sampleInterval)
-		line("Redis's figures leave out [three kinds of record](../../README.md#soak-test) that have their own limits.")
+		line("Redis's figures leave out three kinds of record that have their own limits; see tests/README.md.")
 		line("The last quarter may exceed the second by %.0f%%, or by a fixed amount for small figures.\n", relativeSlack*100)
 		line("| Resource | Warm-up | Second | Third | Last | Limit |\n|---|--:|--:|--:|--:|--:|")
 		for _, t := range r.trends {

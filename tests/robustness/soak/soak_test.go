@@ -7,7 +7,6 @@ package soak_test
 import (
 	"context"
 	"flag"
-	"os"
 	"sync"
 	"testing"
 	"time"
@@ -16,10 +15,7 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-var (
-	duration = flag.Duration("duration", 0, "length of the run; resource use is checked from "+minDuration.String())
-	write    = flag.String("write", "", "write the report to this file")
-)
+var duration = flag.Duration("duration", 0, "length of the run; resource use is checked from "+minDuration.String())
 
 const (
 	// minDuration is the shortest run whose warm-up fills the tenant logs and outlasts the idle timeouts.
@@ -178,13 +174,7 @@ func TestSoak(t *testing.T) {
 			t.Errorf("%s grew from %.1f to %.1f, above the limit of %.1f", trend.name, trend.medians[1], trend.medians[3], trend.limit())
 		}
 	}
-	text := result.markdown(t.Failed())
-	t.Log("\n" + text)
-	if *write != "" {
-		if err := os.WriteFile(*write, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
+	t.Log("\n" + result.markdown(t.Failed()))
 }
 
 // repeat runs rounds until ctx ends, and then without pauses until there have been minRounds.

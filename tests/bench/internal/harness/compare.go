@@ -20,7 +20,7 @@ const (
 	connections   = 32
 )
 
-// CompareMethod describes Table.Compare and Table.CompareCPU, for a report.
+// CompareMethod describes Table.Compare and Table.CompareCPU, for a benchmark's output.
 var CompareMethod = fmt.Sprintf("wrk loads both sides at once, by default over %d connections each, while the two instances take turns of %v. "+
 	"A result is the median of their ratios in %d rounds of %d s, with its range.", connections, timeSlice, compareRounds, roundSeconds)
 
