@@ -6,7 +6,7 @@
 //	go test -C tests/bench ./density -v -timeout 30m -results RESULTS.md
 //
 // To run one row briefly, add for example -run TestDensity/shared-200$ -seconds 5.
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package density
 
 import (
@@ -61,8 +61,8 @@ func TestDensity(t *testing.T) {
 		"and one with many alternate in rounds of a second, and the ratio is the median of the rounds.\n\n"+
 		"Memory is the proportional set size of the service and all its workers, from `/proc/PID/smaps_rollup`, without Redis. Memory and\n"+
 		"threads are the highest after any round. The last row samples every 100 ms.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *seconds, connections, &s.table)
-	t.Log("\n" + page)
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *seconds, connections, s.table.Measurements())
+	t.Log("\n" + s.table.String())
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 

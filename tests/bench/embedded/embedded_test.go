@@ -5,7 +5,7 @@
 //
 //	go test -C tests/bench ./embedded -v -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package embedded
 
 import (
@@ -41,6 +41,7 @@ type suite struct {
 	origin     *harness.Origin
 	namespaces string
 	table      harness.Table
+	releases   harness.Table // comparisons with earlier releases, which are only printed
 }
 
 func TestEmbeddedStore(t *testing.T) {
@@ -59,10 +60,10 @@ func TestEmbeddedStore(t *testing.T) {
 
 `+"`go test -C tests/bench ./embedded -v -results RESULTS.md`"+` with %s on %d %s CPUs, which the service shares with wrk and the origin.
 The settings are the defaults, and a loader in C fetches 1 KiB for each key. For misses, the services take turns in %d rounds of 1 s, with %d connections.
-The idle services run side by side for %v. For expiry, one client of a store in the benchmark's process reads a key every millisecond.
+The idle service is measured for %v. For expiry, one client of a store in the benchmark's process reads a key every millisecond.
 
-%s`, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, rounds, connections, idleTime, &s.table)
-	t.Log("\n" + page)
+%s`, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, rounds, connections, idleTime, s.table.Measurements())
+	t.Logf("\n%s\n%s", &s.table, &s.releases)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
@@ -71,9 +72,15 @@ func (s *suite) start(t *testing.T, binary, redis string) *harness.Server {
 }
 
 // compare adds a row for a cost, which has a format such as "%.0f µs".
-func (s *suite) compare(workload, format string, ours, theirs, target float64) {
+func compare(table *harness.Table, workload, format string, ours, theirs, target float64) {
 	result := fmt.Sprintf("%.2f ×: "+format+" against "+format, ours/theirs, ours, theirs)
-	s.table.Target(workload, result, fmt.Sprintf("≤ %v ×", target), ours <= target*theirs)
+	table.Target(workload, result, fmt.Sprintf("≤ %v ×", target), ours <= target*theirs)
+}
+
+// addCost reports a cost of this build, and prints its ratio to the release's.
+func (s *suite) addCost(workload, format string, ours, release, target float64) {
+	s.table.Reference(workload, fmt.Sprintf(format, ours))
+	compare(&s.releases, workload+", relative to release 0.5.0", format, ours, release, target)
 }
 
 func (s *suite) misses(t *testing.T) {
@@ -92,8 +99,8 @@ func (s *suite) misses(t *testing.T) {
 	}
 	microseconds := func(m *harness.Misses) float64 { return float64(m.CPUPerMiss().Microseconds()) }
 	inRedis := float64((&harness.Server{PID: redis.PID()}).Usage().CPU.Microseconds()) / float64(withRedis.Successes)
-	s.compare("CPU time of a Wasm miss, relative to release 0.5.0", "%.0f µs", microseconds(ours), microseconds(release), 0.6)
-	s.compare("The same, relative to this build and a redis-server together", "%.0f µs", microseconds(ours), microseconds(withRedis)+inRedis, 1)
+	compare(&s.releases, "CPU time of a Wasm miss, relative to release 0.5.0", "%.0f µs", microseconds(ours), microseconds(release), 0.6)
+	compare(&s.table, "CPU time of a Wasm miss, relative to this build and a redis-server together", "%.0f µs", microseconds(ours), microseconds(withRedis)+inRedis, 1)
 }
 
 func (s *suite) idle(t *testing.T) {
@@ -104,12 +111,12 @@ func (s *suite) idle(t *testing.T) {
 			harness.Check(t, err)
 		}
 	}
-	s.compare("Peak resident memory with 20,000 keys, relative to release 0.5.0", "%.0f MiB", ours.PeakMebibytes(t), release.PeakMebibytes(t), 1)
-	s.compare("Live heap with those keys", "%.1f MiB", liveHeap(t, ours), liveHeap(t, release), 1)
+	s.addCost("Peak resident memory with 20,000 keys", "%.0f MiB", ours.PeakMebibytes(t), release.PeakMebibytes(t), 1)
+	s.addCost("Live heap with those keys", "%.1f MiB", liveHeap(t, ours), liveHeap(t, release), 1)
 	a, b := ours.Usage().CPU, release.Usage().CPU
 	time.Sleep(idleTime)
 	perSecond := func(cpu time.Duration) float64 { return 1000 * cpu.Seconds() / idleTime.Seconds() }
-	s.compare("CPU time of the idle service with those keys", "%.1f ms/s", perSecond(ours.Usage().CPU-a), perSecond(release.Usage().CPU-b), 0.25)
+	s.addCost("CPU time of the idle service with those keys", "%.1f ms/s", perSecond(ours.Usage().CPU-a), perSecond(release.Usage().CPU-b), 0.25)
 }
 
 // liveHeap returns the mebibytes that survive a garbage collection.

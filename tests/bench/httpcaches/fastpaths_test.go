@@ -108,8 +108,8 @@ func TestFastPaths(t *testing.T) {
 		}
 		table.Target(p.name, strings.Join(results, " "), fmt.Sprintf("≥ %v × a rate, or ≤ %v × a CPU time", minGain, maxCost), isWorthIt)
 	}
-	page := fmt.Sprintf(fastPathReport, *rounds, *roundSeconds, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, &table)
-	t.Log("\n" + page)
+	page := fmt.Sprintf(fastPathReport, *rounds, *roundSeconds, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, table.Measurements())
+	t.Log("\n" + table.String())
 	harness.Check(t, os.WriteFile(*fastPathResults, []byte(page), 0o644))
 }
 

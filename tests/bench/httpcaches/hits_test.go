@@ -65,7 +65,7 @@ func (s *suite) hits(t *testing.T, w hitWorkload) {
 	if w.paced {
 		s.latencies(t, w.name, ours, nginx, varnish, token, document)
 	}
-	s.plot = append(s.plot, plotRow{w.name + " / nginx", speed, w.target})
+	s.plot = append(s.plot, plotRow{w.name + " / nginx", speed})
 }
 
 // measureHits fills each cache, and then lets them take turns.

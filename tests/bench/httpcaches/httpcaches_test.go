@@ -7,7 +7,7 @@
 //	go test -C tests/bench ./httpcaches -v -timeout 60m -traffic-results TRAFFIC.md
 //	go test -C tests/bench ./httpcaches -v -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test. A wrong response does.
+// A missed target is marked in the printed table and does not fail the test. A wrong response does.
 package httpcaches
 
 import (
@@ -40,9 +40,10 @@ const (
 var keyAPIMethod string
 
 type suite struct {
-	binary string
-	table  harness.Table
-	plot   plot
+	binary   string
+	table    harness.Table
+	plot     plot
+	releases harness.Table // comparisons with earlier releases, which are only printed
 }
 
 func newSuite(t *testing.T) *suite {
@@ -80,8 +81,8 @@ func (s *suite) report(t *testing.T, file, title, flags, method string) {
 	page := fmt.Sprintf("# %s\n\n`go test -C tests/bench ./httpcaches -v %s` with %s on %d %s CPUs, which the caches share\n"+
 		"with the load generator, the origin and Redis. The servers take turns in %d rounds. Rates are medians of the rounds, and ratios are medians\n"+
 		"of the per-round ratios, with their range.\n\n%s\n![Throughput ratios of each round](%s)\n\n## Method\n\n%s",
-		title, flags, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, &s.table, filepath.Base(plotFile), method)
-	t.Log("\n" + s.table.String())
+		title, flags, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, s.table.Measurements(), filepath.Base(plotFile), method)
+	t.Logf("\n%s\n%s", &s.table, &s.releases)
 	harness.Check(t, os.WriteFile(file, []byte(page), 0o644))
 	harness.Check(t, os.WriteFile(plotFile, s.plot.svg(), 0o644))
 }

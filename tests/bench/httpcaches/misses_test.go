@@ -51,10 +51,10 @@ func (s *suite) missesAt(t *testing.T, name string, delay time.Duration, connect
 	for _, side := range []*missSide{nginx, varnish} {
 		s.table.Reference(name+": "+side.name, side)
 	}
-	s.table.Reference(name+": release 0.3.0", old)
+	s.releases.Reference(name+": release 0.3.0", old)
 	s.compare(name, &ours.hitSide, &varnish.hitSide, fmt.Sprintf("%v; %s", ours, ours.rate.over(nginx.rate).times("nginx")), target)
 	cost := ours.redisCPU.over(old.redisCPU)
-	s.table.Target(name+": Redis's CPU time per miss", cost.times(old.name), "≤ 0.65 ×", cost.median() <= 0.65)
+	s.releases.Target(name+": Redis's CPU time per miss", cost.times(old.name), "≤ 0.65 ×", cost.median() <= 0.65)
 }
 
 // measure runs one round, whose pages are numbered from first.

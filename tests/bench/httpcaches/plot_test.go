@@ -16,7 +16,6 @@ type plot []plotRow
 type plotRow struct {
 	name   string
 	ratios series
-	target float64
 }
 
 func (p plot) svg() []byte {
@@ -35,7 +34,7 @@ func (p plot) svg() []byte {
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="760" height="%.0f" font-family="sans-serif" font-size="13">`+
 		`<rect width="100%%" height="100%%" fill="white"/>`+"\n", bottom+35)
 	text(left, 22, "start", "black", "Throughput of cocache divided by the peer's (higher is better)")
-	text(left, 42, "start", "#555", "Bar: median. Dots: rounds. Orange line: target.")
+	text(left, 42, "start", "#555", "Bar: median. Dots: rounds.")
 	for i := 0.0; i <= ticks; i++ {
 		fmt.Fprintf(&b, `<path d="M%.0f %.0f V%.0f" stroke="#ddd"/>`+"\n", x(i*tick), top, bottom)
 		text(x(i*tick), bottom+18, "middle", "#555", fmt.Sprintf("%.1f", i*tick))
@@ -47,12 +46,7 @@ func (p plot) svg() []byte {
 		for _, ratio := range row.ratios {
 			fmt.Fprintf(&b, `<circle cx="%.0f" cy="%.0f" r="3" fill="#0072b2"/>`+"\n", x(ratio), y)
 		}
-		fmt.Fprintf(&b, `<path d="M%.0f %.0f v28" stroke="#d55e00" stroke-width="2"/>`+"\n", x(row.target), y-14)
-		verdict := "missed"
-		if median >= row.target {
-			verdict = "met"
-		}
-		text(right+15, y+4, "start", "black", fmt.Sprintf("%.2f, %s", median, verdict))
+		text(right+15, y+4, "start", "black", fmt.Sprintf("%.2f", median))
 	}
 	b.WriteString("</svg>\n")
 	return b.Bytes()

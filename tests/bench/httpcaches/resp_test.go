@@ -47,6 +47,6 @@ func (s *suite) respRows(t *testing.T, suffix, ours, redis, clientCPU string) {
 		s.table.Reference(name+": redis-server", fmt.Sprintf("%.0f/s", rates[redis].median()))
 		s.table.Target(name+": cocache", fmt.Sprintf("%s: %.0f/s", speed.times("redis-server"), rates[ours].median()),
 			fmt.Sprintf("≥ %v × redis-server", respTarget), speed.median() >= respTarget)
-		s.plot = append(s.plot, plotRow{name + " / Redis", speed, respTarget})
+		s.plot = append(s.plot, plotRow{name + " / Redis", speed})
 	}
 }

@@ -106,7 +106,7 @@ func (s *suite) pageHits(t *testing.T, w pageWorkload) {
 func (s *suite) compare(workload string, ours, peer *hitSide, details string, target float64) {
 	speed := ours.rate.over(peer.rate)
 	s.table.Target(workload+": cocache", speed.times(peer.name)+": "+details, fmt.Sprintf("≥ %v × %s", target, peer.name), speed.median() >= target)
-	s.plot = append(s.plot, plotRow{workload + " / " + peer.name, speed, target})
+	s.plot = append(s.plot, plotRow{workload + " / " + peer.name, speed})
 }
 
 // loadPages requests each page once.

@@ -59,7 +59,7 @@ func (s *suite) zipf(t *testing.T) {
 		s.table.Target(workload+f.name, speed.times("Varnish")+": "+f.throughput(), fmt.Sprintf("≥ %v × Varnish, no errors", targets[f]),
 			speed.median() >= targets[f] && f.failures.Load() == 0)
 		s.table.Target(workload+f.name+", origin load", fmt.Sprintf("%.2f × Varnish: %s", requests, f.originLoad()), "< 1 × Varnish", requests < 1)
-		s.plot = append(s.plot, plotRow{"Zipf, " + f.name + " / Varnish", speed, targets[f]})
+		s.plot = append(s.plot, plotRow{"Zipf, " + f.name + " / Varnish", speed})
 	}
 	for _, f := range fleets {
 		if err := f.firstFailure.Load(); err != nil {

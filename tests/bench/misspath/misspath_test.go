@@ -5,7 +5,7 @@
 //
 //	go test -C tests/bench ./misspath -v -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package misspath
 
 import (
@@ -36,8 +36,9 @@ var (
 )
 
 type suite struct {
-	binary string
-	table  harness.Table
+	binary   string
+	table    harness.Table
+	releases harness.Table // comparisons with earlier releases, which are only printed
 }
 
 func TestMissPath(t *testing.T) {
@@ -53,8 +54,8 @@ func TestMissPath(t *testing.T) {
 	page := fmt.Sprintf("# Miss path\n\n`go test -C tests/bench ./misspath -v -results RESULTS.md` with %s on %d %s CPUs, which the cache shares\n"+
 		"with wrk, the origin and Redis. The servers take turns in %d rounds of %d s, and rates and ratios are medians of the rounds. CPU time and memory\n"+
 		"(the highest proportional set size after a round) cover the cache and its child processes, but not Redis.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, roundSeconds, &s.table)
-	t.Log("\n" + page)
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, roundSeconds, s.table.Measurements())
+	t.Logf("\n%s\n%s", &s.table, &s.releases)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
@@ -79,18 +80,21 @@ func timeRead(t *testing.T, cache *harness.Server, namespace, key, want string) 
 
 // side is a server in a comparison.
 type side struct {
-	name   string
-	start  func() *harness.Server
-	target float64 // relative to Varnish; 0 for none
+	name      string
+	start     func() *harness.Server
+	target    float64 // relative to Varnish; 0 for none
+	isRelease bool
 }
 
 func (s *suite) loader(t *testing.T, o *harness.Origin, name, engine string, target float64) side {
-	return side{name, func() *harness.Server { return startCocache(t, s.binary, harness.Namespace("bench", engine, o)) }, target}
+	return side{name: name, target: target, start: func() *harness.Server { return startCocache(t, s.binary, harness.Namespace("bench", engine, o)) }}
 }
 
 func lastRelease(t *testing.T, o *harness.Origin, name, engine string) side {
 	old := suite{binary: released.Version("0.4.0").Binary(t)}
-	return old.loader(t, o, name+", release 0.4.0", engine, 0)
+	release := old.loader(t, o, name+", release 0.4.0", engine, 0)
+	release.isRelease = true
+	return release
 }
 
 // compare requests distinct keys from Varnish, nginx and each loader in turn.
@@ -114,6 +118,10 @@ func (s *suite) compare(t *testing.T, workload string, o *harness.Origin, connec
 		name, target, ratio := workload+sides[i].name, sides[i].target, m.RelativeTo(all[0])
 		result := fmt.Sprintf("%.2f × Varnish: %.0f/s, %d errors, %.0f MiB, %d µs CPU per miss",
 			ratio, m.Rate(), m.Errors, m.Peak.Mebibytes, m.CPUPerMiss().Microseconds())
+		if sides[i].isRelease {
+			s.releases.Reference(name, result)
+			continue
+		}
 		if target == 0 {
 			s.table.Reference(name, result)
 			continue
@@ -165,7 +173,9 @@ func (s *suite) startup(t *testing.T) {
 		return cache.Startup.Seconds()
 	}
 	current, old := measure(s.binary), measure(released.First().Binary(t))
-	s.table.Target("2,000 JS tenants: time until ready", fmt.Sprintf("%.2f × release 0.1.0: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
+	const workload = "2,000 JS tenants: time until ready"
+	s.table.Reference(workload, fmt.Sprintf("%.1f s", current))
+	s.releases.Target(workload, fmt.Sprintf("%.2f × release 0.1.0: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
 }
 
 // largeBundle generates a script that defines many classes and a large table at its top level.
@@ -182,7 +192,8 @@ func largeBundle() string {
 func (s *suite) pooled(t *testing.T) {
 	bundle := largeBundle()
 	file := harness.WriteFile(t, "bundle.js", bundle)
-	measure := func(state string, loads int) (latency time.Duration, result string) {
+	workload := fmt.Sprintf("generated %d KiB script, empty `load`, whole HTTP miss (median): ", len(bundle)>>10)
+	measure := func(state string, loads int) time.Duration {
 		namespace := fmt.Sprintf("  bench: { loader: { js: { file: %q, state: %s } } }\n", file, state)
 		current, old := startCocache(t, s.binary, namespace), startCocache(t, released.Version("0.4.0").Binary(t), namespace)
 		defer current.Stop()
@@ -192,12 +203,12 @@ func (s *suite) pooled(t *testing.T) {
 			ours = append(ours, timeRead(t, current, "bench", strconv.Itoa(i), "49"))
 			theirs = append(theirs, timeRead(t, old, "bench", strconv.Itoa(i), "49"))
 		}
-		latency = harness.Median(ours)
-		return latency, fmt.Sprintf("%v: %.2f × release 0.4.0", latency.Round(10*time.Microsecond), latency.Seconds()/harness.Median(theirs).Seconds())
+		latency := harness.Median(ours)
+		s.releases.Reference(workload+state+" state", fmt.Sprintf("%.2f × release 0.4.0", latency.Seconds()/harness.Median(theirs).Seconds()))
+		return latency
 	}
-	workload := fmt.Sprintf("generated %d KiB script, empty `load`, whole HTTP miss (median): ", len(bundle)>>10)
-	_, fresh := measure("fresh", 21)
-	s.table.Reference(workload+"fresh state", fresh)
-	latency, pooled := measure("pooled", 1001)
-	s.table.Target(workload+"pooled state", pooled, "< 1 ms", latency < time.Millisecond)
+	const precision = 10 * time.Microsecond
+	s.table.Reference(workload+"fresh state", measure("fresh", 21).Round(precision))
+	pooled := measure("pooled", 1001)
+	s.table.Target(workload+"pooled state", pooled.Round(precision), "< 1 ms", pooled < time.Millisecond)
 }

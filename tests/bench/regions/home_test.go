@@ -132,7 +132,7 @@ func (b *bench) changeLatency(t *testing.T, sites []*site) {
 		at := func(percent int) time.Duration {
 			return latencies[(len(latencies)-1)*percent/100].Round(time.Millisecond)
 		}
-		b.report(fmt.Sprintf("%s in all of three regions, %d times", []string{"A new tenant serves", "A revoked token fails"}[i], changes),
+		b.table.Target(fmt.Sprintf("%s in all of three regions, %d times", []string{"A new tenant serves", "A revoked token fails"}[i], changes),
 			fmt.Sprintf("p50 %s, p99 %s, max %s", at(50), at(99), at(100)), "p99 within 3 s", at(99) <= 3*time.Second)
 	}
 }
@@ -176,7 +176,7 @@ func (b *bench) newFollower(t *testing.T, binary string, home, follower *site) {
 			t.Errorf("tenant %d has the value %s", i, got)
 		}
 	}
-	b.report(fmt.Sprintf("A new follower copies %d tenants", *tenants), fmt.Sprintf("%.1f s; no read failed, and the slowest took %s", took.Seconds(), slowest.Round(time.Millisecond)),
+	b.table.Target(fmt.Sprintf("A new follower copies %d tenants", *tenants), fmt.Sprintf("%.1f s; no read failed, and the slowest took %s", took.Seconds(), slowest.Round(time.Millisecond)),
 		"10,000 within 60 s", took <= time.Minute && *tenants >= 10_000)
 }
 
@@ -200,5 +200,5 @@ func (b *bench) idleCost(t *testing.T, follower *site) {
 	follower.configure(t, "")
 	follower.call(t, follower.Admin, token, "POST /admin/v1/reload", "")
 	without := perSecond()
-	b.report("Redis commands of an idle follower", fmt.Sprintf("%.1f per second with `home`, %.1f without: %+.1f", with, without, with-without), "at most 5 more", with-without <= 5)
+	b.table.Target("Redis commands of an idle follower", fmt.Sprintf("%.1f per second with `home`, %.1f without: %+.1f", with, without, with-without), "at most 5 more", with-without <= 5)
 }

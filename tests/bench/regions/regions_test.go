@@ -5,7 +5,7 @@
 //
 //	go test -C tests/bench ./regions -v -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package regions
 
 import (
@@ -16,12 +16,12 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/servicetest"
@@ -46,7 +46,7 @@ const (
 
 type bench struct {
 	*fleet
-	table strings.Builder
+	table harness.Table
 }
 
 func TestRegions(t *testing.T) {
@@ -71,20 +71,12 @@ func TestRegions(t *testing.T) {
 		"  The peer does not pull meanwhile, because its work would use the same CPUs.\n"+
 		"- **Tenants.** Three regions have one instance each. A change is timed from its request to the home region until the last region shows it. A new tenant gets a definition with a script, and a token.\n"+
 		"- **A new follower** starts with an empty Redis and disk, and gets a read every 10 ms. Each tenant has a token and a secret, and one in ten has deployed code. The time ends when the follower reports that it has everything.\n"+
-		"- **Idle cost.** Redis counts the commands of the same instance with and without `home`, including those in scripts.\n\n| workload | result | target | met |\n|---|---|---|---|\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, redistest.Version(t), roundTrip, probeEvery, turns, &b.table)
-	t.Log("\n" + page)
+		"- **Idle cost.** Redis counts the commands of the same instance with and without `home`, including those in scripts.\n\n%s",
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, redistest.Version(t), roundTrip, probeEvery, turns, b.table.Measurements())
+	t.Log("\n" + b.table.String())
 	if err := os.WriteFile(*results, []byte(page), 0o644); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func (b *bench) report(workload, result, target string, met bool) {
-	verdict := "**no**"
-	if met {
-		verdict = "yes"
-	}
-	fmt.Fprintf(&b.table, "| %s | %s | %s | %s |\n", workload, result, target, verdict)
 }
 
 // latency invalidates on a fixed schedule. Each probe has a key of its own.
@@ -111,7 +103,7 @@ func (b *bench) latency(t *testing.T) {
 	at := func(percent int) time.Duration {
 		return latencies[(len(latencies)-1)*percent/100].Round(100 * time.Microsecond)
 	}
-	b.report(fmt.Sprintf("Invalidation to miss in another region, at %.0f invalidations/s for %s", achieved, *duration),
+	b.table.Target(fmt.Sprintf("Invalidation to miss in another region, at %.0f invalidations/s for %s", achieved, *duration),
 		fmt.Sprintf("p50 %s, p99 %s, max %s", at(50), at(99), at(100)), "p99 within 150 ms at 1,000 invalidations/s", at(99) <= 150*time.Millisecond && achieved >= 990)
 }
 
@@ -133,7 +125,7 @@ func (b *bench) backlog(t *testing.T) {
 	if b.sweeps(t) != sweeps {
 		t.Error("the follower swept instead of applying the backlog")
 	}
-	b.report(fmt.Sprintf("A backlog of %d invalidations", *backlog), fmt.Sprintf("cleared after %.1f s", took.Seconds()),
+	b.table.Target(fmt.Sprintf("A backlog of %d invalidations", *backlog), fmt.Sprintf("cleared after %.1f s", took.Seconds()),
 		"100,000 within 10 s", took <= 10*time.Second && *backlog >= 100_000)
 }
 
@@ -152,7 +144,7 @@ func (b *bench) cost(t *testing.T) {
 		if n > 1 {
 			workload = fmt.Sprintf("Cost of an invalidation, %d callers", n)
 		}
-		b.report(workload, fmt.Sprintf("%s with `region`, %s without: %.2f x",
+		b.table.Target(workload, fmt.Sprintf("%s with `region`, %s without: %.2f x",
 			with[turns/2].Round(100*time.Nanosecond), without[turns/2].Round(100*time.Nanosecond), ratio), "at most 1.5 x", ratio <= 1.5)
 	}
 }

@@ -5,7 +5,7 @@
 //
 //	go test -C tests/bench ./replication -v -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package replication
 
 import (
@@ -23,6 +23,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/pgtest"
 	"github.com/cocache/cocache/tests/support/prereq"
@@ -66,7 +67,7 @@ type bench struct {
 	pg               *pgtest.Server
 	consumer, reader *servicetest.Process
 	client           http.Client
-	table            strings.Builder
+	table            harness.Table
 }
 
 func TestReplication(t *testing.T) {
@@ -86,18 +87,10 @@ func TestReplication(t *testing.T) {
 	page := fmt.Sprintf("# Invalidation from PostgreSQL\n\n`go test -C tests/bench ./replication -v -results RESULTS.md` with %s on %d %s CPUs, which two instances\n"+
 		"share with PostgreSQL %s (`fsync=off`), Redis and the load generator. One commit in %d is timed, from sending its `UPDATE` until a read\n"+
 		"of the cached key on the instance that does not consume returns the new value. That read includes the load. Memory is the consumer's peak\n"+
-		"resident set, less its size before the transaction.\n\n| workload | result | target | met |\n|---|---|---|---|\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, strings.Fields(b.pg.Exec(t, "show server_version")[0][0])[0], probeEvery, &b.table)
-	t.Log("\n" + page)
+		"resident set, less its size before the transaction.\n\n%s",
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, strings.Fields(b.pg.Exec(t, "show server_version")[0][0])[0], probeEvery, b.table.Measurements())
+	t.Log("\n" + b.table.String())
 	check(t, os.WriteFile(*results, []byte(page), 0o644))
-}
-
-func (b *bench) report(workload, result, target string, met bool) {
-	verdict := "**no**"
-	if met {
-		verdict = "yes"
-	}
-	fmt.Fprintf(&b.table, "| %s | %s | %s | %s |\n", workload, result, target, verdict)
 }
 
 func (b *bench) read(id int) (int, error) {
@@ -162,7 +155,7 @@ func (b *bench) latency(t *testing.T) {
 	at := func(percent int) time.Duration {
 		return latencies[(len(latencies)-1)*percent/100].Round(100 * time.Microsecond)
 	}
-	b.report(fmt.Sprintf("Commit to fresh read on another instance, at %.0f commits/s for %s", achieved, *duration),
+	b.table.Target(fmt.Sprintf("Commit to fresh read on another instance, at %.0f commits/s for %s", achieved, *duration),
 		fmt.Sprintf("p50 %s, p99 %s, max %s", at(50), at(99), at(100)), "p99 under 50 ms at 1,000 commits/s", at(99) < 50*time.Millisecond && achieved >= 990)
 }
 
@@ -177,7 +170,7 @@ func (b *bench) memory(t *testing.T) {
 	committed := time.Now()
 	check(t, b.awaitCount(0, n))
 	took, added := time.Since(committed), mebibytes(t, process, "VmHWM")-before
-	b.report(fmt.Sprintf("One transaction of %d rows", *rows), fmt.Sprintf("adds %.0f MiB; applied after %.1f s", added, took.Seconds()),
+	b.table.Target(fmt.Sprintf("One transaction of %d rows", *rows), fmt.Sprintf("adds %.0f MiB; applied after %.1f s", added, took.Seconds()),
 		"under 100 MiB for 1,000,000 rows", added < 100 && *rows >= 1_000_000)
 }
 

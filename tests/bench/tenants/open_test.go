@@ -113,8 +113,8 @@ func TestOpenNamespaces(t *testing.T) {
 	page := fmt.Sprintf("# Open, idle namespaces\n\n`go test -C tests/bench ./tenants -v -timeout 30m -run TestOpenNamespaces -open-results OPEN.md` with %s on %d %s CPUs.\n"+
 		"One instance has %d open namespaces of %d tenants. Each is deployable, and has a storage quota and one entry.\n"+
 		"Commands are the sum of `INFO commandstats` over %s, which includes those inside scripts. Each delay is measured %d times.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, len(all), openTenants, *window, samples, &table)
-	t.Log("\n" + page)
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, len(all), openTenants, *window, samples, table.Measurements())
+	t.Log("\n" + table.String())
 	harness.Check(t, os.WriteFile(*openResults, []byte(page), 0o644))
 }
 

@@ -5,7 +5,7 @@
 //
 //	go test -C tests/bench ./tenants -v -timeout 30m -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package tenants
 
 import (
@@ -73,8 +73,8 @@ func TestIdleTenants(t *testing.T) {
 		"shares with Redis, the origin and the client. There are %d tenants with one token and one namespace each. Of the %d that are used, half have the `http`\n"+
 		"loader and half a deployable script that fetches. The others have a deployable namespace. Memory is the proportional set size of the instance and its workers.\n"+
 		"Idle commands are counted by Redis for %s, including those inside scripts, beside an instance that has only the used tenants. The cluster has three primaries.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *total, used, *window, &table)
-	t.Log("\n" + page)
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *total, used, *window, table.Measurements())
+	t.Log("\n" + table.String())
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 

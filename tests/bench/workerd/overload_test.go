@@ -84,8 +84,8 @@ func TestOverload(t *testing.T) {
 		"A trial chooses their number, and the rate is the mean of one run before the overload and one after it. "+
 		"Under overload, reads of new keys start at %d times that rate for %v, and those that end in the last %v count. "+
 		"A load counts only if reading its key again makes no request to the origin.\n\n%s",
-		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, originDelay, overload, overloadTime, overloadTime-overloadWarmUp, &s.table)
-	t.Log("\n" + page)
+		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, originDelay, overload, overloadTime, overloadTime-overloadWarmUp, s.table.Measurements())
+	t.Log("\n" + s.table.String())
 	harness.Check(t, os.WriteFile(*overloadResults, []byte(page), 0o644))
 }
 

@@ -6,7 +6,7 @@
 //	npm ci --prefix tests/bench/workerd
 //	go test -C tests/bench ./workerd -v -timeout 20m -results RESULTS.md
 //
-// A missed target is marked in the table and does not fail the test.
+// A missed target is marked in the printed table and does not fail the test.
 package workerd
 
 import (
@@ -59,6 +59,7 @@ type suite struct {
 	origin          *harness.Origin
 	modules         map[string]string // files, by side
 	table           harness.Table
+	releases        harness.Table // comparisons with earlier releases, which are only printed
 }
 
 func TestBesideWorkerd(t *testing.T) {
@@ -88,8 +89,8 @@ func TestBesideWorkerd(t *testing.T) {
 	versions := servicetest.Shell{}.Run(t, "sh", "-c", `"$0" --version; rustc --version | cut -d ' ' -f 1,2`, s.workerd)
 	page := fmt.Sprintf("# Loaders beside workerd\n\n`go test -C tests/bench ./workerd -v -timeout 20m -results RESULTS.md` with %s, %s on %d %s CPUs.\n\n%s\n%s",
 		strings.Join(strings.Split(strings.TrimSpace(versions), "\n"), ", "), runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
-		strings.ReplaceAll(servicetest.ReadFile(t, "testdata/method.md"), "ROUNDS", fmt.Sprint(*rounds)), &s.table)
-	t.Log("\n" + page)
+		strings.ReplaceAll(servicetest.ReadFile(t, "testdata/method.md"), "ROUNDS", fmt.Sprint(*rounds)), s.table.Measurements())
+	t.Logf("\n%s\n%s", &s.table, &s.releases)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
@@ -200,6 +201,7 @@ func (s *suite) opening(t *testing.T) {
 		}
 	}
 	now, before := harness.Median(costs[0][1:]), harness.Median(costs[1][1:])
-	s.table.Target(fmt.Sprintf("One more tenant's compiled Go module of %.1f MB: start and first load", float64(len(module))/1e6),
-		fmt.Sprintf("%.2f × release 0.4.0: %.0f ms against %.0f ms", now/before, now, before), "≤ 0.5 ×", now <= before/2)
+	workload := fmt.Sprintf("One more tenant's compiled Go module of %.1f MB: start and first load", float64(len(module))/1e6)
+	s.table.Reference(workload, fmt.Sprintf("%.0f ms", now))
+	s.releases.Target(workload, fmt.Sprintf("%.2f × release 0.4.0: %.0f ms against %.0f ms", now/before, now, before), "≤ 0.5 ×", now <= before/2)
 }

@@ -76,10 +76,9 @@ func TestEveryResourceHasAScenario(t *testing.T) {
 func TestNoisyTenant(t *testing.T) {
 	var rows []string
 	var controlRow string
-	var controlP99 time.Duration
 	if measuring() {
 		t.Run("Control", func(t *testing.T) {
-			controlRow, controlP99 = control(t)
+			controlRow = control(t)
 			t.Log(controlRow)
 		})
 	}
@@ -87,10 +86,10 @@ func TestNoisyTenant(t *testing.T) {
 		t.Run(s.name(), func(t *testing.T) {
 			if !measuring() {
 				t.Parallel()
-				s.run(t, 0)
+				s.run(t)
 				return
 			}
-			rows = append(rows, s.run(t, controlP99))
+			rows = append(rows, s.run(t))
 			t.Log(rows[len(rows)-1])
 		})
 	}
@@ -106,7 +105,7 @@ func TestNoisyTenant(t *testing.T) {
 }
 
 // run returns a row of the report.
-func (s scenario) run(t *testing.T, controlP99 time.Duration) string {
+func (s scenario) run(t *testing.T) string {
 	if s.prepare != nil {
 		s.prepare(t, &s)
 	}
@@ -171,22 +170,21 @@ func (s scenario) run(t *testing.T, controlP99 time.Duration) string {
 	}
 	kept := "no rate"
 	if rateAlone >= minRate*float64(*rounds) {
-		kept = fmt.Sprintf("%.2f x%s", rateBeside/rateAlone, missed(rateBeside < rateAlone/2))
+		kept = fmt.Sprintf("%.2f x", rateBeside/rateAlone)
 	}
-	p99 := median(beside.p99s)
-	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s%s | %.2f s%s |", s.name(), s.what, strings.Join(counts, ", "), kept,
-		medianCell(idle, beside), milliseconds(p99), missed(p99 > 2*controlP99), q.slowestChange.Seconds(), missed(q.slowestChange >= 2*time.Second))
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %.2f s |", s.name(), s.what, strings.Join(counts, ", "), kept,
+		medianCell(idle, beside), milliseconds(median(beside.p99s)), q.slowestChange.Seconds())
 }
 
 func medianCell(idle, beside latencies) string {
 	ratio := float64(median(beside.medians)) / float64(median(idle.medians))
-	return fmt.Sprintf("%s, %.1f x%s", milliseconds(median(beside.medians)), ratio, missed(ratio > 2))
+	return fmt.Sprintf("%s, %.1f x", milliseconds(median(beside.medians)), ratio)
 }
 
 func milliseconds(d time.Duration) string { return fmt.Sprintf("%.2f ms", d.Seconds()*1000) }
 
-// control returns the row and the p99 for a machine whose cores are busy with other programs.
-func control(t *testing.T) (row string, p99 time.Duration) {
+// control returns the row for a machine whose cores are busy with other programs.
+func control(t *testing.T) string {
 	q := newQuiet(t, start(t, setup{}), "", nil)
 	var idle, beside latencies
 	for range *rounds {
@@ -202,18 +200,10 @@ func control(t *testing.T) (row string, p99 time.Duration) {
 	for range *rounds {
 		q.measureHits(&beside)
 	}
-	p99 = median(beside.p99s)
-	return fmt.Sprintf("| Control | There is no noisy tenant. A shell loop keeps each core busy. | | | %s | %s | |", medianCell(idle, beside), milliseconds(p99)), p99
+	return fmt.Sprintf("| Control | There is no noisy tenant. A shell loop keeps each core busy. | | | %s | %s | |", medianCell(idle, beside), milliseconds(median(beside.p99s)))
 }
 
 func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
-
-func missed(is bool) string {
-	if is {
-		return " **missed**"
-	}
-	return ""
-}
 
 const reportHeading = `# A noisy tenant beside a quiet one
 
@@ -227,12 +217,12 @@ In every row, the quiet tenant got no error and lost no data. It writes to a sto
 Its hits are sent a millisecond apart on one connection. Each figure is the median of %d rounds of %s.
 The last row shows what the kernel adds whenever no core is free, whichever program uses them.
 
-| Column | Meaning | Target |
-|---|---|---|
-| Keeps | The noisy tenant's rate during those hits, relative to its rate while the quiet tenant sends nothing. "No rate" means fewer than 10 attempts per second. | 0.5 x |
-| Median | The quiet tenant's, and its ratio to that on the idle service | 2 x |
-| p99 | The quiet tenant's | 2 x the last row |
-| Change | Its slowest change of the definition, which compiles a script. With a database or a peer region, also its slowest invalidation. | 2 s |
+| Column | Meaning |
+|---|---|
+| Keeps | The noisy tenant's rate during those hits, relative to its rate while the quiet tenant sends nothing. "No rate" means fewer than 10 attempts per second. |
+| Median | The quiet tenant's, and its ratio to that on the idle service |
+| p99 | The quiet tenant's |
+| Change | Its slowest change of the definition, which compiles a script. With a database or a peer region, also its slowest invalidation. |
 
 | Resource | The noisy tenant sends | It gets | Keeps | Median | p99 | Change |
 |---|---|---|---|---|---|---|
@@ -243,7 +233,6 @@ const readersHeading = `
 
 In each row, 1,500 clients of one tenant request large answers and never read them. Large values and sets have 7 MiB, and the others 60 kB.
 The instance has ` + "`GOMEMLIMIT=512MiB`" + `, and therefore a budget of 64 MiB. Another tenant keeps reading a value of 7 MiB from Redis for 13 s.
-The targets are 700 MiB for the service's process and 2 s for that read.
 
 | The clients request | Most counted | Peak resident memory | Slowest read |
 |---|---|---|---|

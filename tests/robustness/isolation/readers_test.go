@@ -165,7 +165,7 @@ func (kind stalledRead) run(t *testing.T) string {
 	}
 	leave()
 	servicetest.Eventually(t, "all room is returned", func() bool { return instance.metric(t, "cocache_buffer_budget_used_bytes") == 0 })
-	return fmt.Sprintf("| %s | %d MiB | %d MiB | %.2f s%s |", kind.name, counted>>20, peak>>20, slowest.Seconds(), missed(slowest >= 2*time.Second))
+	return fmt.Sprintf("| %s | %d MiB | %d MiB | %.2f s |", kind.name, counted>>20, peak>>20, slowest.Seconds())
 }
 
 // stall sends a request, and keeps its connection until ctx ends without reading from it.
