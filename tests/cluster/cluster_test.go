@@ -7,8 +7,8 @@
 // measure, and no two clients may have taken the same step of a store's number. Nobody may see
 // a word of the cluster's own.
 //
-//	go test ./tests/cluster    some troubles
-//	./tests/run cluster        all of them; writes RESULTS.md
+//	./tests/run only ./tests/cluster    some troubles
+//	./tests/run cluster                 all of them; writes RESULTS.md
 package cluster
 
 import (

@@ -42,7 +42,7 @@ var (
 	all         = flag.Bool("all", false, "TestFences: every fence")
 	onlyChanged = flag.Bool("changed", false, "TestFences: only the fences whose fingerprint differs from "+recordFile)
 	only        = flag.String("only", "", "TestFences: only the fences whose file name matches this regular expression")
-	write       = flag.String("write", "", "TestFences: file to write the results to; also updates "+recordFile)
+	recording   = flag.Bool("record", false, "TestFences: update "+recordFile)
 )
 
 const (
@@ -80,10 +80,10 @@ func TestFences(t *testing.T) {
 		}
 	}
 	save := func() {
-		if *write == "" {
+		if !*recording {
 			return
 		}
-		if err := caught.save(*write, fences); err != nil {
+		if err := caught.save(fences); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -108,6 +108,7 @@ func TestFences(t *testing.T) {
 		}
 		previous = time.Now()
 	})
+	t.Log(caught.summary(fences))
 }
 
 // leaveOutEach runs the fences' tests, one package at a time. It reports each fence once: at its

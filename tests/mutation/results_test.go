@@ -3,10 +3,8 @@ package mutation
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"testing"
-	"time"
 )
 
 const recordFile = "caught.txt"
@@ -39,13 +37,11 @@ func (r record) format(fences []*fence) string {
 	return b.String()
 }
 
-func (r record) save(report string, fences []*fence) error {
-	if err := os.WriteFile(recordFile, []byte(r.format(fences)), 0o644); err != nil {
-		return err
-	}
-	return os.WriteFile(report, []byte(r.summary(fences)), 0o644)
+func (r record) save(fences []*fence) error {
+	return os.WriteFile(recordFile, []byte(r.format(fences)), 0o644)
 }
 
+// summary counts a patch only if its inputs are unchanged since the run that caught it.
 func (r record) summary(fences []*fence) string {
 	var caught, untested int
 	for _, f := range fences {
@@ -55,17 +51,8 @@ func (r record) summary(fences []*fence) string {
 			caught++
 		}
 	}
-	return fmt.Sprintf(`# Results
-
-Last updated on %s; %d cores, shared with other work; %s, %s/%s. The commands for all patches, and for those that have changed:
-
-    ./tests/run mutation
-    ./tests/run mutation -changed
-
-%d of %d mutations were caught. Each patch in [fences/](fences) removes one fence and names the tests that must then fail.
-Those tests pass without the patch. A patch counts only if it, the files that it changes and the files of its tests are unchanged since the run that [caught it](%s).
-Another %d patches name no test and were not run; each says why its fence is redundant.
-`, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, caught, len(fences)-untested, recordFile, untested)
+	return fmt.Sprintf("%d of %d mutations were caught. Another %d patches name no test, because their fences are redundant.",
+		caught, len(fences)-untested, untested)
 }
 
 func TestSummaryCountsOnlyCurrentPatchesWithATest(t *testing.T) {
@@ -80,7 +67,7 @@ func TestSummaryCountsOnlyCurrentPatchesWithATest(t *testing.T) {
 	if len(r) != 2 {
 		t.Errorf("record = %v, want the patches caught and changed", r)
 	}
-	if got := r.summary(fences); !strings.Contains(got, "\n1 of 3 mutations were caught") || !strings.Contains(got, "Another 1 ") {
+	if got := r.summary(fences); !strings.HasPrefix(got, "1 of 3 mutations were caught") || !strings.Contains(got, "Another 1 ") {
 		t.Errorf("summary:\n%s", got)
 	}
 }

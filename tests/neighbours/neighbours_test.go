@@ -4,8 +4,8 @@
 // The ordinary tests count: what was served, loaded, sent to Redis and kept. How much later
 // the others are answered is measured by itself, on a machine that does nothing else:
 //
-//	go test ./tests/neighbours    counts
-//	./tests/run neighbours        times
+//	./tests/run only ./tests/neighbours    counts
+//	./tests/run neighbours                 times
 package neighbours
 
 import (

@@ -7,8 +7,8 @@
 // of a loader that was closed. Each loader is tried in a host's process of its own, so
 // that none hides what another did.
 //
-//	go test ./tests/sandbox          one or two of each kind
-//	./tests/run sandbox              all of them; writes RESULTS.md
+//	./tests/run only ./tests/sandbox    one or two of each kind
+//	./tests/run sandbox                 all of them; writes RESULTS.md
 //	go test ./tests/sandbox -all -v -run 'TestSandbox/calls/memory.fill'
 package sandbox
 

@@ -2,11 +2,9 @@ package sim
 
 import (
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -108,15 +106,4 @@ func (s *sightings) String() string {
 		fmt.Fprintf(&b, "| %d | %s |\n", s.tally[what], what)
 	}
 	return b.String()
-}
-
-func heading(took time.Duration) string {
-	return fmt.Sprintf(`# Results
-
-%s; %d cores, shared with other work; %s, %s/%s; %.0f s. The command:
-
-    ./tests/run sim -seeds %d -seed %d
-
-No history violated a guarantee. `, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		took.Seconds(), *seeds, *first)
 }

@@ -23,17 +23,12 @@ package sim
 
 import (
 	"flag"
-	"log"
-	"os"
 	"runtime"
 	"runtime/debug"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/support/prereq"
@@ -43,23 +38,13 @@ var (
 	seeds = flag.Int("seeds", usualSeeds, "how many histories")
 	first = flag.Int("seed", 1, "the first of them")
 	kind  = flag.String("type", "", "of the namespaces, as a configuration names it; else the seeds decide")
-	write = flag.String("write", "", "file to write the results to")
 )
 
 func TestMain(m *testing.M) {
 	prereq.Suite("slow")
 	debug.SetGCPercent(400) // histories are short, and make much garbage
-	began := time.Now()
-	if m.Run() != 0 || *write == "" {
-		return
-	}
-	if err := os.WriteFile(*write, []byte(heading(time.Since(began))+strings.Join(sections, "")), 0o644); err != nil {
-		log.Fatal(err)
-	}
+	m.Run()
 }
-
-// sections has the report of each kind of history. Their tests run one at a time.
-var sections []string
 
 // mostShrunk bounds the seeds that are shrunk: a fault mostly breaks many.
 const mostShrunk = 3
@@ -95,7 +80,6 @@ func TestSeeds(t *testing.T) {
 		}
 	}
 	t.Log("\n" + seen.String())
-	sections = slices.Insert(sections, 0, seen.String()) // it continues the heading
 }
 
 // found are seeds that showed a fault of the cache once, by the name of the fence that

@@ -61,5 +61,4 @@ func (s historySuite) run(t *testing.T, play func(seed uint64) (events tally, vi
 		report += fmt.Sprintf("| %d | %s |\n", seen[event], event)
 	}
 	t.Log(report)
-	sections = append(sections, report)
 }

@@ -10,7 +10,7 @@ test_named() {
   ! grep -q '\[no tests to run\]$' "${scratch:?}/last-test" || fail "a package has no test that matches $1" </dev/null
 }
 
-go_test ./tests/{arch,manual} "$@"
+go_test ./tests/{arch,manual} ./sdk/abi/kits "$@"
 
 # Generated pages and files, typings, links, and the index of guarantees.
 test_named '^Test(Page|Reference$|Document$|Typings|RelativeLinks|IndexListsEveryPage|ManualStaysShort|ReadmeStarts|EveryPromise|EveryScenario)' \

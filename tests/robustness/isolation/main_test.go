@@ -3,8 +3,8 @@
 // Package isolation runs a noisy tenant against a quiet one, once for each resource that
 // docs/reference/resources.md lists. Where a limit is a number, the noisy tenant asks for ten times as much.
 //
-//	go test ./tests/robustness/isolation    the quiet tenant gets no error and loses no data
-//	./tests/run isolation        also measures its latency, and writes RESULTS.md
+//	./tests/run only ./tests/robustness/isolation    the quiet tenant gets no error and loses no data
+//	./tests/run isolation                            also measures its latency, and writes RESULTS.md
 package isolation
 
 import (
