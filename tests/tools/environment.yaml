@@ -1,6 +1,7 @@
 # Prebuilt tools that .ci/run installs with micromamba. The release workflow uses them too.
 channels: [conda-forge]
 dependencies:
+  - actionlint=1.7.12
   - docker-compose=5.5.1
   - golangci-lint=2.12.2
   - goreleaser=2.11.2

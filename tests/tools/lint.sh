@@ -58,6 +58,9 @@ check go vet -C tests/bench ./...
 if need "shellcheck: install the package shellcheck" command -v shellcheck; then
   check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/preremove .ci/sdks examples/postgres/run
 fi
+if need "actionlint: install the version in tests/tools/environment.yaml" command -v actionlint; then
+  check actionlint .github/workflows/*.yaml
+fi
 if need "git history: use a full clone, or run git fetch --unshallow" git cat-file -e "$baseline"; then
   if need "golangci-lint: install the version in tests/tools/environment.yaml" command -v golangci-lint; then
     check lint_go .

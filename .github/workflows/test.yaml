@@ -1,0 +1,48 @@
+# Runs each stage of .ci/run in its own job. docs/contributing.md#continuous-integration describes the stages.
+name: test
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: test-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [short, unit, system, lint, compat, install, libraries, slow, race]
+    runs-on: ubuntu-24.04
+    container:
+      image: golang:1.26-bookworm # .ci/run needs Debian 12
+      options: --init --security-opt seccomp=unconfined # Chromium's sandbox needs user namespaces
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - name: Own the checkout, as git requires
+        run: chown -R root:root .
+      - name: Install what the tests need
+        run: .ci/run setup
+      - name: Keep the test user's modules, compiled packages and builds of releases
+        uses: actions/cache@v4
+        with:
+          path: |
+            /var/lib/cocache-ci/.cache
+            /var/lib/cocache-ci/go/pkg/mod
+          key: ${{ matrix.stage }}-${{ hashFiles('go.mod', 'go.sum', 'tests/support/released/COMMITS') }}
+          restore-keys: ${{ matrix.stage }}-
+      - name: Give the restored files to the test user
+        run: chown -R cocache-ci:cocache-ci /var/lib/cocache-ci
+      - name: Run the stage
+        run: .ci/run ${{ matrix.stage }}
