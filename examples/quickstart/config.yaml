@@ -7,7 +7,7 @@ listen:
   http: { address: "127.0.0.1:${PORT:-8080}" }
 namespaces:
   airports:
-    ttl: 1h            # a value expires an hour after its load
+    ttl: 1h            # a value expires about an hour after its load
     refresh-window: 5m # a read in its last five minutes reloads it in the background
     codec: json        # how values are stored
     loader:

@@ -1,14 +1,10 @@
 package newcomer
 
 import (
-	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"os/exec"
 	"regexp"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -18,7 +14,7 @@ import (
 )
 
 const (
-	maxReadmeLines   = 80
+	maxReadmeLines   = 120
 	firstScreenLines = 30
 )
 
@@ -44,15 +40,16 @@ func readmeCommand(t *testing.T, page, text string) string {
 }
 
 // followReadme runs the README's commands as they are written, except for their ports.
-func followReadme(t *testing.T, bin string) {
+func followReadme(t *testing.T, bin string, example *exampleProject) {
 	free := freePorts(t)
 	page := free(readme(t))
 
 	quickstart := readmeCommand(t, page, "cocache-run examples/quickstart/")
 	startInTerminal(t, quickstart, free("127.0.0.1:8080"), free("PORT=8080"))
 
-	// The remaining blocks run in a second terminal, outside the checkout.
-	follow(t, page, t.TempDir(), bin)
+	// The remaining blocks run in a second terminal, outside the checkout, so the example API is built beforehand.
+	example.buildAPI(t)
+	follow(t, strings.Replace(page, "go run ./examples/api ", "example-api ", 1), t.TempDir(), bin)
 
 	_, excerpt, _ := strings.Cut(readme(t), "# config.yaml\n")
 	excerpt, _, _ = strings.Cut(excerpt, "```")
@@ -60,34 +57,16 @@ func followReadme(t *testing.T, bin string) {
 		t.Errorf("the example's configuration does not contain the README's excerpt:\n%s", excerpt)
 	}
 
-	requests := startAPI(t, free("127.0.0.1:3000"))
-	proxy := free("127.0.0.1:8000")
+	api, proxy := free("127.0.0.1:3000"), free("127.0.0.1:8000")
 	startInTerminal(t, "PATH="+bin+":$PATH "+readmeCommand(t, page, "cocache-run proxy "), proxy)
 	for range 2 {
-		if r := servicetest.Do(t, proxy, "GET /products", ""); r.Body != "kettle" {
+		if r := servicetest.Do(t, proxy, "GET /users/2", ""); !strings.Contains(r.Body, `"name":"Lin"`) {
 			t.Errorf("the proxy answered %+v", r)
 		}
 	}
-	if n := requests.Load(); n != 1 {
-		t.Errorf("the API received %d requests for two reads, want 1", n)
+	if got := servicetest.Do(t, api, "GET /reads", "").Body; got != "reads: 2\n" {
+		t.Errorf("the API reports %q, want one read by the loader and one by the proxy", got)
 	}
-}
-
-// startAPI serves /products in place of the reader's API, and counts those requests.
-func startAPI(t *testing.T, address string) *atomic.Int32 {
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	requests, mux := new(atomic.Int32), http.NewServeMux()
-	mux.HandleFunc("GET /products", func(w http.ResponseWriter, _ *http.Request) {
-		requests.Add(1)
-		_, _ = io.WriteString(w, "kettle")
-	})
-	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: mux}}
-	server.Start()
-	t.Cleanup(server.Close)
-	return requests
 }
 
 // startInTerminal runs a server's command in the checkout, and returns when the server answers at

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -71,7 +72,7 @@ func stepsOf(t *testing.T, page string) (steps []step) {
 		case name != nil:
 			script := fmt.Sprintf("mkdir -p %s\ncat > %s <<'END-OF-FILE'\n%sEND-OF-FILE\n", filepath.Dir(name[1]), name[1], body)
 			steps = append(steps, step{script: script})
-		case language != "go" && language != "rust" && language != "console":
+		case !slices.Contains([]string{"go", "rust", "console", "mermaid"}, language):
 			t.Fatalf("this block does not start with a file name:\n%s", body)
 		}
 	}

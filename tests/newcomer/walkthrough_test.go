@@ -40,7 +40,7 @@ func TestWalkthroughs(t *testing.T) {
 
 	t.Run("README", func(t *testing.T) {
 		t.Parallel()
-		followReadme(t, bin)
+		followReadme(t, bin, example)
 	})
 	for _, name := range pages(t) {
 		page := servicetest.ReadFile(t, root+"/docs/"+name)
