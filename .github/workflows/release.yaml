@@ -47,6 +47,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: { environment-file: tests/tools/environment.yaml, environment-name: tools }
 
+      # This job's Go builds the binaries, so it is the one whose standard library matters.
+      - name: Look for known vulnerabilities
+        run: CGO_ENABLED=0 go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/... ./runtime/... ./sdk/...
+
       - name: Sign in to the registries
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}

@@ -2,6 +2,7 @@ package install_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
@@ -25,6 +26,11 @@ func TestWorkflowTestsBeforeItPublishes(t *testing.T) {
 		if name != "test" && job.Needs != "test" {
 			t.Errorf("the job %s does not wait for the tests", name)
 		}
+	}
+	publishing := workflow.Jobs["publish"].Steps
+	firstCommand := slices.IndexFunc(publishing, func(step struct{ Run string }) bool { return step.Run != "" })
+	if firstCommand < 0 || !strings.Contains(publishing[firstCommand].Run, "/govulncheck@v") {
+		t.Error("the job publish does not begin with a pinned version of govulncheck")
 	}
 	test := workflow.Jobs["test"]
 	for _, command := range []string{".ci/run", ".ci/run release"} {
