@@ -2,6 +2,7 @@ package install_test
 
 import (
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,6 +33,21 @@ func TestPublishedFilesNameTheVersion(t *testing.T) {
 	} {
 		if !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
 			t.Errorf("%s does not contain %q", file, want)
+		}
+	}
+}
+
+// Without the line, an older go command downloads the first release of the version in the go line.
+func TestUsersBuildWithAPatchedGo(t *testing.T) {
+	toolchain := regexp.MustCompile(`(?m)^toolchain go.*\n`).FindString(servicetest.ReadFile(t, "../../../go.mod"))
+	if toolchain == "" {
+		t.Fatal("go.mod has no toolchain line")
+	}
+	for _, file := range []string{
+		"host/author/templates/go/go.mod.txt", "host/author/templates/go-process/go.mod.txt", "docs/guides/install.md",
+	} {
+		if want := strings.Fields(toolchain)[1]; !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
+			t.Errorf("%s does not name %s, the toolchain of go.mod", file, want)
 		}
 	}
 }
