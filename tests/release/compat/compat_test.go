@@ -90,6 +90,12 @@ func testRelease(t *testing.T, release released.Release, current string, current
 			"audience": testAudience, "discarded values": testDiscardedValues,
 		})
 	}
+	if release.AtLeast("0.6.0") {
+		maps.Copy(pairs, pairTests{
+			"saved invalidations": testSavedInvalidations, "revocations": testRevocations, "handler hosts": testHandlerHosts,
+			"generation": testGeneration, "configurations": testConfigurations,
+		})
+	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) {
 			wantSuperset(t, list(t, old), currentSurfaces.get(name, func() surface { return list(t, current) }))
@@ -188,12 +194,13 @@ type instance struct {
 	t      *testing.T
 	binary string
 	origin *origin
+	host   string // of the requests to the proxy listener that name none; "" is its address
 }
 
 func start(t *testing.T, binary string, redis *redistest.Server, o *origin) instance {
 	t.Helper()
 	shell := servicetest.Shell{Env: []string{"REDIS=" + redis.Addr, "ORIGIN=" + o.url}}
-	return instance{shell.Serve(t, binary, "testdata/config.yaml"), t, binary, o}
+	return instance{Service: shell.Serve(t, binary, "testdata/config.yaml"), t: t, binary: binary, origin: o}
 }
 
 // process is an instance that a test stops early.
@@ -252,7 +259,7 @@ func (i instance) try(e exchange) (servicetest.Response, error) {
 	if strings.Contains(e.request, " /admin/") {
 		address, request = i.Admin, e.request
 	} else if strings.Contains(e.request, " /") {
-		address, request, header = i.Proxy, e.request, e.header
+		address, request, header = i.Proxy, e.request, "Host: "+i.host+"\n"+e.header
 	}
 	r, err := servicetest.Try(address, request, e.body, strings.Split(header, "\n")...)
 	if err == nil && (r.Status != e.status || !strings.Contains(r.Body, e.contains)) {

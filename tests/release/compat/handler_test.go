@@ -63,23 +63,29 @@ var handlerEntries = []handlerEntry{
 	{name: "grace", exchange: get("/account", "account of grace").with("X-User: grace"), lifetime: 25 * time.Minute},
 }
 
-// testFetchHandler checks that one build serves the responses that a fetch handler has returned in another, for
-// their lifetimes and without calling the handler. The field X-Call has the number of the call that made a response.
-//
-// Release 0.5.0 cannot tell which host a later release's entry is for, so as the reader it must call its handler.
-func testFetchHandler(t *testing.T, writerBinary, readerBinary string, reloads bool) {
-	var calls atomic.Int64
+// newHandlerFleet returns a function that serves testdata/handler.yaml on one Redis, and the count of the handler's calls.
+// Requests to its instances name the same host by default, as behind a load balancer.
+func newHandlerFleet(t *testing.T) (serve func(binary string) process, calls *atomic.Int64) {
+	calls = new(atomic.Int64)
 	counter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprint(w, calls.Add(1))
 	}))
 	t.Cleanup(counter.Close)
 	env := []string{"REDIS=" + redistest.Start(t).Addr, "ORIGIN=" + counter.URL}
-	serve := func(binary string) process {
+	return func(binary string) process {
 		p := launch(t, binary, "testdata/handler.yaml", env...)
+		p.host = "www.example.com"
 		p.running.AwaitReady(t)
 		return p
-	}
+	}, calls
+}
 
+// testFetchHandler checks that one build serves the responses that a fetch handler has returned in another, for
+// their lifetimes and without calling the handler. The field X-Call has the number of the call that made a response.
+//
+// Release 0.5.0 cannot tell which host a later release's entry is for, so as the reader it must call its handler.
+func testFetchHandler(t *testing.T, writerBinary, readerBinary string, reloads bool) {
+	serve, calls := newHandlerFleet(t)
 	writer, began := serve(writerBinary), time.Now()
 	stored := map[string]servicetest.Response{}
 	for _, e := range handlerEntries {
@@ -130,18 +136,45 @@ func testFetchHandler(t *testing.T, writerBinary, readerBinary string, reloads b
 	}
 }
 
+// testHandlerHosts checks that one build finds the entries that another has stored for each host, and gives them to no other.
+func testHandlerHosts(t *testing.T, writerBinary, readerBinary string) {
+	forHost := func(host, path string) exchange { return get(path, "<http://"+host+path+">").with("Host: " + host) }
+	entries := []exchange{
+		forHost("one.example.com", "/url"), // the first host's entry is under the key itself
+		forHost("two.example.com", "/url"),
+		forHost("one.example.com:81", "/url"),
+		forHost("one.example.com", "/%75rl"),
+		get("app/keys/%2Furl", "<http://www.example.com/url>"),
+		forHost("one.example.com", "/plain"),
+		forHost("two.example.com", "/plain"),
+		answers("/none", http.StatusNotFound, `"key-not-found"`),
+	}
+	serve, calls := newHandlerFleet(t)
+	wantCalls := func(p process, want int, exchanges ...exchange) {
+		t.Helper()
+		before := calls.Load()
+		for _, e := range exchanges {
+			p.expect(e, e) // the second read waits for the fill
+		}
+		if got := calls.Load() - before; got != int64(want) {
+			t.Errorf("%s called the handler %d times, want %d", p.binary, got, want)
+		}
+	}
+	wantCalls(serve(writerBinary), len(entries), entries...)
+
+	reader := serve(readerBinary)
+	wantCalls(reader, 0, entries...)
+	wantCalls(reader, 1, forHost("two.example.com:81", "/url"))
+
+	reader.expect(write("DELETE app/keys/%2Furl", "", ""), write("DELETE app/keys/%2Fplain", "", ""), write("DELETE app/keys/%2Fnone", "", ""))
+	wantCalls(reader, len(entries), entries...)
+}
+
 // testSpellings checks that a release which invalidates a URL as it is spelled reaches what the current build
 // has loaded or written under that spelling.
 func testSpellings(t *testing.T, oldBinary, currentBinary string) {
-	var calls atomic.Int64
-	counter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = fmt.Fprint(w, calls.Add(1))
-	}))
-	t.Cleanup(counter.Close)
-	env := []string{"REDIS=" + redistest.Start(t).Addr, "ORIGIN=" + counter.URL}
-	old, current := launch(t, oldBinary, "testdata/handler.yaml", env...), launch(t, currentBinary, "testdata/handler.yaml", env...)
-	old.running.AwaitReady(t)
-	current.running.AwaitReady(t)
+	serve, _ := newHandlerFleet(t)
+	old, current := serve(oldBinary), serve(currentBinary)
 	for _, path := range []string{"/names/caf%c3%a9", "/names/a%40b"} {
 		key := "app/keys/" + url.PathEscape(path)
 		callOf := func() string { return current.expect(get(path, "")).Header.Get("X-Call") }

@@ -13,11 +13,12 @@ import (
 // TestHistory covers the charts of the admin page. It lasts up to 70 s, because they show only complete minutes.
 func TestHistory(t *testing.T) {
 	t.Parallel()
+	current := servicetest.Build(t)
 	tests := map[string]func(*testing.T){}
 	for _, release := range released.All() {
 		if release.AtLeast("0.5.0") {
 			tests[release.String()] = func(t *testing.T) {
-				old, current := release.Binary(t), servicetest.Build(t)
+				old := release.Binary(t)
 				together(t, map[string]func(*testing.T){
 					"old writer": func(t *testing.T) { testHistory(t, old, current) },
 					"new writer": func(t *testing.T) { testHistory(t, current, old) },

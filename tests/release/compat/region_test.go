@@ -19,16 +19,18 @@ type region struct {
 	redis *redistest.Server
 	link  *servicetest.Link // over which the peer pulls the log
 	more  string            // ends its configuration, starting in the region section
+
+	shutdownTimeout string // also bounds the wait for Redis to accept queued invalidations
 }
 
 func newRegion(t *testing.T, name string) region {
-	return region{name: name, redis: redistest.Start(t), link: servicetest.NewLink(t, 0)}
+	return region{name: name, redis: redistest.Start(t), link: servicetest.NewLink(t, 0), shutdownTimeout: "30s"}
 }
 
 func (r region) launch(t *testing.T, binary string, peer region) process {
 	config := strings.Replace(servicetest.ReadFile(t, "testdata/region.yaml"), "PEER:", peer.name+":", 1) + r.more
 	p := launch(t, binary, servicetest.WriteFile(t, t.TempDir(), "region.yaml", config),
-		"REGION="+r.name, "REDIS="+r.redis.Addr, "PEER_ADDRESS="+peer.link.Addr,
+		"REGION="+r.name, "REDIS="+r.redis.Addr, "PEER_ADDRESS="+peer.link.Addr, "SHUTDOWN_TIMEOUT="+r.shutdownTimeout,
 		"PEER_TOKEN="+peerToken, fmt.Sprintf("PEER_SHA256=%x", sha256.Sum256([]byte(peerToken))))
 	r.link.SetTargets(p.HTTP)
 	return p

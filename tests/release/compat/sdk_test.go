@@ -38,6 +38,9 @@ func testSDKs(t *testing.T, release released.Release, binary string) {
 			i := startFixture(t, binary, code, fmt.Sprintf(fixtureGrants, origin, database.URL))
 			checkResults(i)
 			checkHostCalls(i, origin)
+			if engine == "wasm" && release.AtLeast("0.6.0") {
+				checkRequestOptions(i, origin)
+			}
 			return i
 		}
 		for _, language := range []string{"assemblyscript", "c", "rust"} {
@@ -49,10 +52,13 @@ func testSDKs(t *testing.T, release released.Release, binary string) {
 			checkModule(run(t, "wasm", release.Module(t, "loaders/wasm/testdata/guest-go")))
 		})
 		parallel(t, "script", func(t *testing.T) {
-			i := run(t, "js", bundledScript(t, release))
+			i := run(t, "js", bundledScript(t, release, fixtureScript))
 			i.wantValue("query/"+fixtureQuery, `[{"n":7,"list":["a\"b",null]}]`)
 		})
 	})
+	if release.AtLeast("0.6.0") {
+		parallel(t, "built-in modules", func(t *testing.T) { testBuiltInModules(t, release, binary) })
+	}
 }
 
 // fixtureGrants ends testdata/sdk.yaml.
@@ -118,25 +124,68 @@ export async function load(key, ctx) {
   return fixture.load(key, ctx)
 }`
 
+// builtInScript uses modules of Node.js, which a bundle does not contain.
+const builtInScript = `
+import { AsyncLocalStorage } from "node:async_hooks"
+import { Buffer } from "node:buffer"
+import { createHash } from "node:crypto"
+import { Readable } from "node:stream"
+const storage = new AsyncLocalStorage()
+export async function load(key, ctx) {
+  switch (key) {
+    case "async_hooks": return storage.run("kept", () => ctx.sleep(1).then(() => storage.getStore()))
+    case "buffer": return Buffer.from("abc").toString("base64")
+    case "crypto": return createHash("sha256").update("abc").digest("hex")
+    case "stream":
+      let text = ""
+      for await (const chunk of Readable.from(["a", "b"])) text += chunk
+      return text
+    case "fallback": try { return new Intl.ListFormat("xx").format([]) } catch { return "hidden" }
+  }
+}`
+
+// testBuiltInModules runs a bundle that relies on the service for its imports, and for the directive that the build has added.
+func testBuiltInModules(t *testing.T, release released.Release, binary string) {
+	i := startFixture(t, binary, fmt.Sprintf("js: { file: %q }", bundledScript(t, release, builtInScript)), "")
+	i.wantValue("async_hooks", "kept")
+	i.wantValue("buffer", "YWJj")
+	i.wantValue("crypto", fmt.Sprintf("%x", sha256.Sum256([]byte("abc"))))
+	i.wantValue("stream", "ab")
+	i.expect(answers(fixturePath("fallback"), http.StatusBadGateway, `"loader-failed"`))
+}
+
 // bundledScript returns a bundle that the release's command has built.
-func bundledScript(t *testing.T, release released.Release) string {
+func bundledScript(t *testing.T, release released.Release, script string) string {
 	t.Helper()
 	dir := t.TempDir()
 	fixture := filepath.Join(release.Source(t), "loaders/js/testdata/fixture.ts")
 	servicetest.WriteFile(t, dir, "fixture.ts", servicetest.ReadFile(t, fixture))
-	servicetest.WriteFile(t, dir, "loader.js", fixtureScript)
+	servicetest.WriteFile(t, dir, "loader.js", script)
 	servicetest.Shell{Dir: dir}.Run(t, release.Binary(t), "loader", "build", "loader.js", "-o", "bundle.js")
 	return filepath.Join(dir, "bundle.js")
 }
 
 // startEchoOrigin starts an origin that answers with the method, the field X-Word and the body of a request.
+// Its other paths are for checkRequestOptions.
 func startEchoOrigin(t *testing.T) string {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	mux := http.NewServeMux()
+	mux.Handle("/moved", http.RedirectHandler("/", http.StatusFound))
+	mux.HandleFunc("/slow", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	mux.HandleFunc("/grpc", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "message")
+		w.Header().Set(http.TrailerPrefix+"Grpc-Status", "5")
+	})
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("X-Answer", "yes")
 		w.WriteHeader(http.StatusAccepted)
 		_, _ = fmt.Fprintf(w, "%s %s %s", r.Method, r.Header.Get("X-Word"), body)
-	}))
+	})
+	server := httptest.NewUnstartedServer(mux)
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetHTTP1(true)
+	server.Config.Protocols.SetUnencryptedHTTP2(true) // for gRPC
+	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL
 }
@@ -229,6 +278,16 @@ func checkHostCalls(i instance, origin string) {
 	i.expect(get("/header", "ada").with("X-User: ada"))
 	i.wantField(fixtureKey("type", "x"), "Content-Type", "image/png")
 	i.wantField(answers(fixturePath("respond/earl"), http.StatusTeapot, "tea\n\npot"), "X-Word", "earl")
+}
+
+// checkRequestOptions covers the functions that a Wasm module can import from 0.6.0 on.
+func checkRequestOptions(i instance, origin string) {
+	i.wantValue("impatient/"+origin+"/slow", "fallback")
+	i.wantValue("follow/"+origin+"/moved", "202 ")
+	i.wantValue("manual/"+origin+"/moved", "302 /")
+	i.wantValue("error/"+origin+"/", "202 ")
+	i.expect(answers(fixturePath("error/"+origin+"/moved"), http.StatusBadGateway, `"loader-failed"`))
+	i.wantValue("grpc/s"+origin+"/grpc", "5 message")
 }
 
 // fixtureQuery gets the parameters 7, NULL, two bytes and an array.

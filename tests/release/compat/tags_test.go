@@ -17,7 +17,7 @@ import (
 func startWithTags(t *testing.T, binary string, server *redistest.Server, o *origin) instance {
 	t.Helper()
 	shell := servicetest.Shell{Env: []string{"REDIS=" + server.Addr, "ORIGIN=" + o.url}}
-	return instance{shell.Serve(t, binary, "testdata/tags.yaml"), t, binary, o}
+	return instance{Service: shell.Serve(t, binary, "testdata/tags.yaml"), t: t, binary: binary, origin: o}
 }
 
 // testFleetWithTags runs the first release beside a build that has tags and stale-if-error enabled.

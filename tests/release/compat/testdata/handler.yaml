@@ -3,7 +3,7 @@ version: 1
 listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
-  proxy: { address: "${PROXY}" }
+  proxy: { address: "${PROXY}", hosts: [one.example.com, two.example.com] }
 redis: { addresses: ["${REDIS}"], command-timeout: 20s }
 shutdown: { delay: 0s }
 auth:
@@ -11,7 +11,7 @@ auth:
     operator: { sha256: [06e55b633481f7bb072957eabcf110c972e86691c3cfedabe088024bffe42f23], namespaces: ["*"], scopes: [read, write, admin] }
 routes:
   - { path: /, namespace: app }
-  - { path: "/by-name/{name}", namespace: app, key: "names/{name}" }
+  - { host: www.example.com, path: "/by-name/{name}", namespace: app, key: "names/{name}" } # also the host of the key API
   - { path: /account, namespace: app, loader-headers: [X-User] }
 namespaces:
   app:
@@ -56,6 +56,9 @@ namespaces:
                 case "/varying": return respond(200, "varying", [["vary", "Accept-Language"]])
                 case "/account": return respond(200, "account of " + request.headers.get("x-user"), [control("s-maxage=1500")])
                 case "/forced": return ctx.value(respond(200, "forced", [control("no-cache")]), { ttl: "45m", tags: ["forced"] })
+                case "/url": case "/%75rl": return respond(200, "<" + request.url + ">")
+                case "/plain": return ctx.value("<" + request.url + ">")
+                case "/none": return ctx.absent()
                 case "/private": return respond(200, "private", [control("private")])
               }
               return pathname.startsWith("/names/") ? respond(200, pathname) : respond(404, "no such page")

@@ -4,7 +4,7 @@ listen:
   http: { address: "${HTTP}" }
   admin: { address: "${ADMIN}" }
 redis: { addresses: ["${REDIS}"], command-timeout: 20s }
-shutdown: { delay: 0s }
+shutdown: { delay: 0s, timeout: "${SHUTDOWN_TIMEOUT}" }
 auth:
   tokens:
     operator: { sha256: [06e55b633481f7bb072957eabcf110c972e86691c3cfedabe088024bffe42f23], namespaces: ["*"], scopes: [read, write, admin] }
