@@ -1,7 +1,6 @@
 package compat_test
 
 import (
-	"archive/zip"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -21,14 +20,13 @@ func TestGoAPI(t *testing.T) {
 	servicetest.Shell{Dir: "../../tools"}.Run(t, "go", "build", "-o", apidiff, "golang.org/x/exp/cmd/apidiff")
 	current := map[string]string{}
 	for prefix, env := range apiPrefixes {
-		exports := filepath.Join(t.TempDir(), "exports")
-		servicetest.Shell{Dir: "../../..", Env: env}.Run(t, apidiff, "-m", "-w", exports, prefix)
-		current[prefix] = withoutInternalPackages(t, exports)
+		current[prefix] = filepath.Join(t.TempDir(), "exports")
+		publicOnly(t, "../../..", env).Run(t, apidiff, "-m", "-w", current[prefix], prefix)
 	}
 	for _, release := range released.All() {
 		t.Run(release.String(), func(t *testing.T) {
 			for prefix, env := range apiPrefixes {
-				shell := servicetest.Shell{Dir: compiledSource(t, release), Env: env}
+				shell := publicOnly(t, compiledSource(t, release), env)
 				checkChanges(t, release, shell.Run(t, apidiff, "-m", "-incompatible", prefix, current[prefix]))
 			}
 		})
@@ -41,29 +39,16 @@ var apiPrefixes = map[string][]string{
 	module + "/sdk/wasm": {"GOOS=wasip1", "GOARCH=wasm"}, // empty on other platforms
 }
 
-// withoutInternalPackages returns a copy of apidiff's archive of export data. apidiff ignores internal packages, but
-// only after decoding them, which takes most of its time. A public package that the copy lacked would count as removed.
-func withoutInternalPackages(t *testing.T, path string) string {
+// publicOnly returns a shell in a source tree, in which the go command's patterns match neither internal packages nor
+// tests/. apidiff would otherwise compile and decode them, which takes most of its time, and then report nothing useful.
+func publicOnly(t *testing.T, root string, env []string) servicetest.Shell {
 	t.Helper()
-	content := servicetest.ReadFile(t, path)
-	archive, err := zip.NewReader(strings.NewReader(content), int64(len(content)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var public strings.Builder
-	w := zip.NewWriter(&public)
-	for _, file := range archive.File {
-		if strings.Contains(file.Name, "/internal/") {
-			continue
-		}
-		if err := w.Copy(file); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return servicetest.WriteFile(t, t.TempDir(), "exports", public.String())
+	dir := t.TempDir()
+	goMod := servicetest.ReadFile(t, filepath.Join(root, "go.mod")) + "\nignore internal\nignore ./tests\n"
+	overlay := fmt.Sprintf(`{"Replace": {"go.mod": %q}}`, servicetest.WriteFile(t, dir, "go.mod", goMod))
+	flags := strings.TrimSpace(servicetest.Shell{}.Run(t, "go", "env", "GOFLAGS"))
+	flags += fmt.Sprintf(" '-overlay=%s'", servicetest.WriteFile(t, dir, "overlay.json", overlay))
+	return servicetest.Shell{Dir: root, Env: append([]string{"GOFLAGS=" + flags}, env...)}
 }
 
 // compiledSource returns a release's source after its binary is built. A go command that ran
@@ -78,8 +63,7 @@ func compiledSource(t *testing.T, release released.Release) string {
 func checkChanges(t *testing.T, release released.Release, report string) {
 	source := release.Source(t)
 	for change := range strings.Lines(report) {
-		inTests := strings.HasPrefix(change, "- ./tests/") || strings.HasPrefix(change, "- package "+module+"/tests/")
-		if !inTests && !raisesSDKVersion(release, change) && !removesExampleCommand(t, source, change) {
+		if !raisesSDKVersion(release, change) && !removesExampleCommand(t, source, change) {
 			t.Errorf("incompatible change %s", change)
 		}
 	}
