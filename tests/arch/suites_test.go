@@ -4,6 +4,9 @@ package arch_test
 
 import (
 	"encoding/json"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,7 +36,8 @@ const benchModule = "tests/bench"
 type testRun struct {
 	stage       string
 	race, short bool
-	filtered    bool // by -run or -skip
+	pattern     *regexp.Regexp // of -run; nil for all tests
+	skips       bool           // with -skip
 }
 
 // stagesOfCI returns the default stages of .ci/run, without setup.
@@ -53,31 +57,35 @@ var recorded struct {
 // runsOfCI returns the runs of all stages, by the package's directory.
 func runsOfCI(t *testing.T) map[string][]testRun {
 	prereq.Linux(t)
-	recorded.once.Do(func() {
-		for _, script := range []string{"../run", "../tools/packages.sh"} {
-			servicetest.ReadFile(t, script) // so that a change of it discards the cached result
-		}
-		bin := t.TempDir()
-		realGo, err := exec.LookPath("go")
-		if err == nil {
-			err = os.WriteFile(filepath.Join(bin, "go"), []byte(recordingGo), 0o755)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		shell := servicetest.Shell{Dir: "../..", Env: []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "REAL_GO=" + realGo, "COCACHE_TEST_ONCE=1"}}
-		runs := map[string][]testRun{}
-		for _, stage := range stagesOfCI(t) {
-			if stage != "lint" {
-				addRuns(runs, stage, shell.Run(t, "./tests/run", stage))
-			}
-		}
-		recorded.runs = runs
-	})
+	recorded.once.Do(func() { recorded.runs = record(t, "1", stagesOfCI(t)) })
 	if recorded.runs == nil {
 		t.Fatal("an earlier test could not record the commands of CI")
 	}
 	return recorded.runs
+}
+
+// record returns the runs of some suites, with a value of COCACHE_TEST_ONCE.
+func record(t *testing.T, once string, suites []string) map[string][]testRun {
+	prereq.Linux(t)
+	for _, script := range []string{"../run", "../tools/packages.sh"} {
+		servicetest.ReadFile(t, script) // so that a change of it discards the cached result
+	}
+	bin := t.TempDir()
+	realGo, err := exec.LookPath("go")
+	if err == nil {
+		err = os.WriteFile(filepath.Join(bin, "go"), []byte(recordingGo), 0o755)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	shell := servicetest.Shell{Dir: "../..", Env: []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "REAL_GO=" + realGo, "COCACHE_TEST_ONCE=" + once}}
+	runs := map[string][]testRun{}
+	for _, suite := range suites {
+		if suite != "lint" {
+			addRuns(runs, suite, shell.Run(t, "./tests/run", suite))
+		}
+	}
+	return runs
 }
 
 func addRuns(runs map[string][]testRun, stage, output string) {
@@ -89,7 +97,10 @@ func addRuns(runs map[string][]testRun, stage, output string) {
 		has := func(flag string) bool {
 			return slices.ContainsFunc(words, func(word string) bool { return word == flag || strings.HasPrefix(word, flag+"=") })
 		}
-		run := testRun{stage: stage, race: has("-race"), short: has("-short"), filtered: has("-run") || has("-skip")}
+		run := testRun{stage: stage, race: has("-race"), short: has("-short"), skips: has("-skip")}
+		if has("-run") {
+			run.pattern = regexp.MustCompile(words[slices.Index(words, "-run")+1])
+		}
 		for _, word := range words {
 			pkg := strings.TrimPrefix(strings.TrimPrefix(word, module), "./")
 			if pkg == "..." && slices.Contains(words, benchModule) {
@@ -136,13 +147,58 @@ func (p goPackage) source(t *testing.T, files ...string) string {
 	return all.String()
 }
 
+// declaredTest is a test, fuzz target or example.
+type declaredTest struct {
+	name, file   string
+	skipsIfShort bool // it may, because it or a helper of its package asks for -short
+}
+
+// tests includes those in files that a build constraint excludes.
+func (p goPackage) tests(t *testing.T) (tests []declaredTest) {
+	helperAsks := false
+	for _, name := range slices.Concat(p.testFiles(), p.IgnoredGoFiles) {
+		if !strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		source := p.source(t, name)
+		file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, declaration := range file.Decls {
+			asks := asksForShort.MatchString(source[declaration.Pos()-file.FileStart : declaration.End()-file.FileStart])
+			f, isFunction := declaration.(*ast.FuncDecl)
+			if isFunction && f.Recv == nil && testName.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
+				tests = append(tests, declaredTest{name: f.Name.Name, file: name, skipsIfShort: asks})
+			} else if asks {
+				helperAsks = true
+			}
+		}
+	}
+	for i := range tests {
+		tests[i].skipsIfShort = tests[i].skipsIfShort || helperAsks
+	}
+	return tests
+}
+
 var (
-	testDeclaration = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)\w*)\(`)
-	asksForShort    = regexp.MustCompile(`\btesting\.Short\(\)`)
-	suiteGuard      = regexp.MustCompile(`(?m)^\s*prereq\.Suite\("(\w+)"\)$`)
+	testName     = regexp.MustCompile(`^(Test|Fuzz|Example)`)
+	asksForShort = regexp.MustCompile(`\btesting\.Short\(\)`)
+	suiteGuard   = regexp.MustCompile(`(?m)^\s*prereq\.Suite\("(\w+)"\)$`)
 )
 
-// A run covers a test if it compiles the test's file, and no flag can leave the test out.
+// covers reports whether the run compiles a test, and no flag can leave out a part of it.
+func (run testRun) covers(test declaredTest, plain, raced goPackage) bool {
+	built := plain
+	if run.race {
+		built = raced
+	}
+	compiled := slices.Contains(built.testFiles(), test.file)
+	picked := run.pattern == nil || run.pattern.MatchString(test.name)
+	maySkip := run.skips || run.short && test.skipsIfShort
+	return compiled && picked && !maySkip
+}
+
 func TestCIRunsEveryTest(t *testing.T) {
 	runs := runsOfCI(t)
 	plain, raced := listPackages(t, "."), listPackages(t, ".", "-tags=race")
@@ -158,21 +214,10 @@ func TestCIRunsEveryTest(t *testing.T) {
 		if within(pkg, benchModule) {
 			candidates = runs[benchModule]
 		}
-		skipsIfShort := asksForShort.MatchString(p.source(t, p.testFiles()...))
-		for _, file := range slices.Concat(p.testFiles(), p.IgnoredGoFiles) {
-			covered := slices.ContainsFunc(candidates, func(run testRun) bool {
-				built := p
-				if run.race {
-					built = raced[pkg]
-				}
-				maySkip := run.filtered || run.short && skipsIfShort
-				return slices.Contains(built.testFiles(), file) && !maySkip
-			})
-			for _, test := range testDeclaration.FindAllStringSubmatch(p.source(t, file), -1) {
-				checked++
-				if !covered && test[1] != "TestMain" {
-					t.Errorf("no stage of CI is sure to run %s of %s/%s; the package's runs are %+v", test[1], pkg, file, candidates)
-				}
+		for _, test := range p.tests(t) {
+			checked++
+			if !slices.ContainsFunc(candidates, func(run testRun) bool { return run.covers(test, p, raced[pkg]) }) {
+				t.Errorf("no stage of CI is sure to run %s of %s; the package's runs are %+v", test.name, pkg, candidates)
 			}
 		}
 	}
@@ -181,38 +226,46 @@ func TestCIRunsEveryTest(t *testing.T) {
 	}
 }
 
-// A package runs a second time only with the race detector, and only if it is in the default suite, or
-// if the two runs differ.
+// A package runs at most once with the race detector and once without it. Both runs have the same test only
+// in the default suite, or if the detector replaces code of the package.
 func TestCIRunsEveryPackageOnce(t *testing.T) {
 	runs, raced := runsOfCI(t), listPackages(t, ".", "-tags=race")
-	differs := regexp.MustCompile(asksForShort.String() + `|/rawsocket"`)
 	for pkg, p := range listPackages(t, ".") {
-		plain := slices.DeleteFunc(slices.Clone(runs[pkg]), func(run testRun) bool { return run.race })
-		racedRuns := len(runs[pkg]) - len(plain)
-		switch {
-		case len(runs[pkg]) == 0 || len(plain) > 1 || racedRuns > 1:
-			t.Errorf("%s has the runs %+v, want one, or one with and one without the race detector", pkg, runs[pkg])
-		case len(runs[pkg]) == 1 || plain[0].stage == "short":
-		case slices.Equal(p.IgnoredGoFiles, raced[pkg].IgnoredGoFiles) && !differs.MatchString(p.source(t, slices.Concat(p.GoFiles, p.testFiles())...)):
-			t.Errorf("the stages %s and race run the same tests of %s", plain[0].stage, pkg)
+		plainRuns := slices.DeleteFunc(slices.Clone(runs[pkg]), func(run testRun) bool { return run.race })
+		if len(plainRuns) > 1 || len(runs[pkg])-len(plainRuns) > 1 {
+			t.Errorf("%s has the runs %+v, want at most one with the race detector and one without it", pkg, runs[pkg])
+		}
+		if len(runs[pkg]) != 2 || len(plainRuns) != 1 {
+			continue
+		}
+		usesRawSockets := strings.Contains(p.source(t, slices.Concat(p.GoFiles, p.testFiles())...), `/rawsocket"`)
+		hasOtherFiles := !slices.Equal(p.IgnoredGoFiles, raced[pkg].IgnoredGoFiles)
+		if plainRuns[0].stage == "short" || usesRawSockets || hasOtherFiles {
+			continue
+		}
+		for _, test := range p.tests(t) {
+			if runs[pkg][0].covers(test, p, raced[pkg]) && runs[pkg][1].covers(test, p, raced[pkg]) {
+				t.Errorf("the stages %s and race both run %s of %s", plainRuns[0].stage, test.name, pkg)
+			}
 		}
 	}
 }
 
 // go test ./... must skip the heavy packages, and the command that it prints must run them.
 func TestHeavyPackagesNameTheirSuite(t *testing.T) {
-	runs := runsOfCI(t)
+	homes := map[string]string{}
+	for pkg, runs := range record(t, "", slices.DeleteFunc(stagesOfCI(t), func(stage string) bool { return stage == "race" })) {
+		homes[pkg] = runs[0].stage
+	}
 	for pkg, p := range listPackages(t, ".") {
 		guard := suiteGuard.FindStringSubmatch(p.source(t, p.testFiles()...))
-		for _, run := range runs[pkg] {
-			isHeavy := within(pkg, "tests") && len(p.testFiles()) > 0 && run.stage != "short" && run.stage != "unit"
-			switch {
-			case run.race:
-			case guard != nil && guard[1] != run.stage:
-				t.Errorf("%s names the suite %s, but the stage %s runs it", pkg, guard[1], run.stage)
-			case guard == nil && isHeavy:
-				t.Errorf("%s needs a TestMain that calls prereq.Suite(%q)", pkg, run.stage)
-			}
+		home := homes[pkg]
+		isHeavy := within(pkg, "tests") && len(p.testFiles()) > 0 && home != "short" && home != "unit"
+		switch {
+		case guard != nil && guard[1] != home:
+			t.Errorf("%s names the suite %s, but is in the suite %q", pkg, guard[1], home)
+		case guard == nil && isHeavy:
+			t.Errorf("%s needs a TestMain that calls prereq.Suite(%q)", pkg, home)
 		}
 	}
 }

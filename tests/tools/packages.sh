@@ -18,13 +18,7 @@ in_suite() {
   loaders/wasm | loaders/wasm/extism | loaders/process | host/internal/region/mirror) home=system ;; # compile guests, or simulate regions
   esac
   case $1 in
-  unit | system)
-    if [ -n "${COCACHE_TEST_ONCE:-}" ]; then
-      [ "$home" = "$1" ] && ! is_covered_by_race "$2"
-    else
-      [[ $home = "$1" || $1 = unit && $home = short ]]
-    fi
-    ;;
+  unit) [[ $home = unit || $home = short && -z ${COCACHE_TEST_ONCE:-} ]] ;;
   all) [[ $home = short || $home = unit || $home = system ]] ;;
   race | race-all) is_raced "$@" ;;
   *) [ "$home" = "$1" ] ;;
@@ -44,16 +38,22 @@ is_raced() {
   esac
 }
 
-# is_covered_by_race DIRECTORY succeeds if a run without the race detector would check nothing more.
-# The suite race passes -short and omits files with the constraint !race, such as the system calls of rawsocket.
-is_covered_by_race() {
-  is_raced race "$1" && ! grep -Eq 'testing\.Short\(\)|^//go:build .*race|/rawsocket"' "$1"/*.go
+# missed_by_race DIRECTORY prints the tests that need a run without the race detector, or "all" among them.
+# The suite race passes -short, and omits files with the constraint !race, such as the system calls of rawsocket.
+missed_by_race() {
+  is_raced race "$1" || echo all
+  awk '
+    /^func Test/ && !/^func TestMain\(/ { test = $2; sub(/\(.*/, "", test) }
+    /testing\.Short\(\)/ { print test ? test : "all" }
+    /^(func .*)?}$/ { test = "" }
+    /^\/\/go:build .*race|\/rawsocket"/ { print "all" }
+  ' "$1"/*.go
 }
 
 # packages_of SUITE prints its import paths. In reverse order, the slow ones start early and leave no core idle at the end.
 packages_of() {
   local path
-  go list ./... | sort -r | while read -r path; do
+  go list -find ./... | sort -r | while read -r path; do
     [[ $path != */node_modules/* ]] || continue
     in_suite "$1" "${path#"$module"/}" || continue
     [[ $path != */loaders/process ]] || need_linux || continue
