@@ -4,21 +4,32 @@
 
 flags=("$@")
 
-# test_named PATTERN COMMAND... fails unless each package has a test that matches, so that a renamed test is not lost.
+# test_named 'NAME...' COMMAND... runs the tests whose names contain a NAME. Each NAME must occur in a
+# package of the command, so that a renamed test is not lost.
 test_named() {
-  "${@:2}" -run "$1" "${flags[@]}"
-  ! grep -q '\[no tests to run\]$' "${scratch:?}/last-test" || fail "a package has no test that matches $1" </dev/null
+  local name names package files=()
+  read -ra names <<<"${1//$'\n'/ }"
+  for package in "${@:3}"; do
+    [ "$2" = go_test ] || package=tests/bench/$package
+    files+=("$package"/*_test.go)
+  done
+  for name in "${names[@]}"; do
+    grep -Eq "^func Test[A-Za-z]*$name" "${files[@]}" || fail "no test has $name in its name: update tests/tools/check.sh" </dev/null
+  done
+  "${@:2}" -run "$(IFS='|' && echo "${names[*]}")" "${flags[@]}"
 }
 
-go_test ./tests/{arch,manual} ./sdk/abi/kits "$@"
+go_test ./tests/{arch,manual} ./sdk/abi/kits ./host/config/effective "$@"
 
-# Generated pages and files, typings, links, and the index of guarantees.
-test_named '^Test(Page|Reference$|Document$|Typings|RelativeLinks|IndexListsEveryPage|ManualStaysShort|ReadmeStarts|EveryPromise|EveryScenario)' \
-  go_test ./cmd/cocache-run ./host/{admin/metrics,config,httpapi} ./loaders/js ./tests/{conformance,newcomer}
+# Generated pages and files, typings, links, the index of guarantees, and counts of allocations.
+test_named 'PageOfCommands PageMetrics Reference Document Typings Allocat
+  RelativeLinks IndexListsEveryPage ManualStaysShort ReadmeStarts EveryPromise EveryScenario' \
+  go_test ./cmd/cocache-run ./host/{admin/metrics,config,httpapi,internal/registry,internal/serving/request} \
+  ./loaders/js ./runtime/l2 ./tests/{conformance,newcomer}
 
-# Exported names. The test cache does not track the source that this test compiles.
-test_named '^TestExportedNames$' go_test -count=1 ./tests/release/compat
+# Exported names, compared with the last release.
+flags+=(-count=1) # the test cache does not track the source that this test compiles
+test_named ExportedNames go_test ./tests/release/compat
 
-# Counts of allocations and Redis commands.
-test_named 'Allocat' go_test ./host/internal/serving/request
-! need_linux || test_named '^Test(Commands|Allocations|GetAllIsOneTrip)' bench_test .
+# Counts of Redis commands and allocations, through the Go API.
+! need_linux || test_named 'Commands Allocations GetAllIsOneTrip' bench_test .

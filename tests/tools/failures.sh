@@ -23,7 +23,8 @@ check() { "$@" 2>&1 | tee "$scratch/last" || fail "$* failed" <"$scratch/last"; 
 
 # recorded_test COMMAND... runs go test, or another command that prints the same and takes the same flags.
 recorded_test() {
-  "$@" 2>&1 | tee "$scratch/last-test" | tee -a "$scratch/output" || list_failed_tests "$@"
+  "$@" 2>&1 | tee -a "$scratch/output" "$scratch/last-test" || list_failed_tests "$@"
+  rm "$scratch/last-test"
 }
 
 list_failed_tests() {
