@@ -33,15 +33,18 @@ jobs:
       - name: Own the checkout, as git requires
         run: chown -R root:root .
       - name: Install what the tests need
-        run: .ci/run setup
+        id: setup
+        run: |
+          .ci/run setup
+          echo "go=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
       - name: Keep the test user's modules, compiled packages and builds of releases
         uses: actions/cache@v4
         with:
           path: |
             /var/lib/cocache-ci/.cache
             /var/lib/cocache-ci/go/pkg/mod
-          key: ${{ matrix.stage }}-${{ hashFiles('go.mod', 'go.sum', 'tests/support/released/COMMITS') }}
-          restore-keys: ${{ matrix.stage }}-
+          key: ${{ matrix.stage }}-${{ steps.setup.outputs.go }}-${{ hashFiles('go.mod', 'go.sum', 'tests/support/released/COMMITS') }}
+          restore-keys: ${{ matrix.stage }}-${{ steps.setup.outputs.go }}-
       - name: Give the restored files to the test user
         run: chown -R cocache-ci:cocache-ci /var/lib/cocache-ci
       - name: Run the stage

@@ -2,6 +2,8 @@ module github.com/cocache/cocache/tests/bench
 
 go 1.26.0
 
+toolchain go1.26.8
+
 replace github.com/cocache/cocache => ../..
 
 require (

@@ -3,6 +3,8 @@ module github.com/cocache/cocache/tests/tools
 
 go 1.26.0
 
+toolchain go1.26.8
+
 tool golang.org/x/exp/cmd/apidiff
 
 require (

@@ -27,7 +27,11 @@ func TestGoAPI(t *testing.T) {
 		t.Run(release.String(), func(t *testing.T) {
 			for prefix, env := range apiPrefixes {
 				shell := publicOnly(t, compiledSource(t, release), env)
-				checkChanges(t, release, shell.Run(t, apidiff, "-m", "-incompatible", prefix, current[prefix]))
+				report := shell.Run(t, apidiff, "-m", "-incompatible", prefix, current[prefix])
+				checkChanges(t, release, report)
+				if prefix == module && release == released.Last() && !strings.Contains(report, "./sdk.Version: ") {
+					t.Errorf("apidiff has missed the change of sdk.Version, so it may have compared nothing:\n%s", report)
+				}
 			}
 		})
 	}

@@ -44,9 +44,10 @@ func TestUsersBuildWithAPatchedGo(t *testing.T) {
 		t.Fatal("go.mod has no toolchain line")
 	}
 	for _, file := range []string{
-		"host/author/templates/go/go.mod.txt", "host/author/templates/go-process/go.mod.txt", "docs/guides/install.md",
+		"host/author/templates/go/go.mod.txt", "host/author/templates/go-process/go.mod.txt", "tests/bench/go.mod", "tests/tools/go.mod",
+		"host/author/templates/go/README.md", "host/author/templates/go-process/README.md", "README.md", "docs/guides/install.md",
 	} {
-		if want := strings.Fields(toolchain)[1]; !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
+		if want := strings.TrimPrefix(strings.TrimSpace(toolchain), "toolchain go"); !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
 			t.Errorf("%s does not name %s, the toolchain of go.mod", file, want)
 		}
 	}
