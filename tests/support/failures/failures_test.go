@@ -117,14 +117,14 @@ func TestCIEndsWithTheFailuresOfEveryStage(t *testing.T) {
 	if os.Geteuid() == 0 { // .ci/run would test a copy as another user
 		prereq.Missing(t, "an ordinary user", "do not run the tests as root")
 	}
-	c := newCheckout(t, map[string]string{"runtime/nested": nestedFailure, "tests/other": `func TestOther(t *testing.T) { t.Error("other") }`})
+	c := newCheckout(t, map[string]string{"runtime/nested": nestedFailure, "tests/e2e/other": `func TestOther(t *testing.T) { t.Error("other") }`})
 	output, passed := c.run(".ci/run short system")
 	_, summary, _ := strings.Cut(output, "=== summary")
-	c.want(summary, "got 1, want 2", "Repeat: .ci/run only ./runtime/nested", "Repeat: .ci/run only ./tests/other")
+	c.want(summary, "got 1, want 2", "Repeat: .ci/run only ./runtime/nested", "Repeat: .ci/run only ./tests/e2e/other")
 	if passed {
 		t.Error("the run passed")
 	}
-	c.want(c.summary(".ci/run only ./tests/other -run TestOther"), "p_test.go:7: other")
+	c.want(c.summary(".ci/run only ./tests/e2e/other -run TestOther"), "p_test.go:7: other")
 }
 
 func TestRepeatFindsTestsThatDependOnOthers(t *testing.T) {
