@@ -355,6 +355,7 @@ type process struct {
 }
 
 func (w *world) process(commandTimeout time.Duration) *process {
+	commandTimeout = w.timeoutFor(commandTimeout)
 	p := &process{w: w, wire: w.wire(), log: &logbook{}}
 	p.client = l1.Open(l1.Options{Addresses: []string{"wire"}, Dial: p.wire.Dial, Logger: slog.New(p.log), CommandTimeout: commandTimeout})
 	p.feed = channel.Open(p.client, channel.Options{Logger: slog.New(p.log), Timeout: commandTimeout})

@@ -114,6 +114,7 @@ func launch[T cache.Space](w *world, open func(*l1.Client, cache.Options) (T, er
 	for _, c := range change {
 		c(&o)
 	}
+	o.commandTimeout = w.timeoutFor(o.commandTimeout)
 	over := w.wire()
 	client := l1.Open(l1.Options{Addresses: []string{"wire"}, Dial: over.Dial, Logger: o.Logger,
 		CommandTimeout: o.commandTimeout, KeyPrefix: o.prefix, Heartbeat: o.Heartbeat, Username: o.username})
@@ -132,6 +133,15 @@ func launch[T cache.Space](w *world, open func(*l1.Client, cache.Options) (T, er
 	})
 	w.Cleanup(closeAll)
 	return space, node{w: w, name: o.Name, prefix: o.prefix, wire: over, log: log, close: closeAll}, err
+}
+
+// timeoutFor returns the command timeout for a claim that asks for one, or for 0. In real time, 0 means
+// more than the default of a second, which a busy machine can exceed. Some claims wait for it to pass.
+func (w *world) timeoutFor(asked time.Duration) time.Duration {
+	if asked == 0 && !w.virtual {
+		return 5 * time.Second
+	}
+	return asked
 }
 
 // with changes the policy of an instance.
