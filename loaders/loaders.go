@@ -146,7 +146,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers, TokenOrigins: s.TokenOrigins, GuestLog: guestLog,
-		Source: s.Source, Namespace: s.Namespace,
+		Namespace: s.Namespace,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
@@ -244,16 +244,16 @@ func (g guarded) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	if err != nil && who != nil {
 		err = redact.New(who.Secrets()...).Error(err)
 	}
-	return g.withoutSecrets(req.Key, r, err)
+	return r, g.inspect(ctx, r, err)
 }
 
-// withoutSecrets returns what a reader may get of a call's outcome.
-func (g guarded) withoutSecrets(key string, r loader.Result, err error) (loader.Result, error) {
-	err = g.secrets.Error(g.fetch.Redactor().Error(err))
-	if refused := g.fetch.CheckOutcome(key, r, err); refused != nil {
-		return loader.Result{}, refused
+// inspect warns of secrets in a call's result, and returns its error without them.
+func (g guarded) inspect(ctx context.Context, r loader.Result, err error) error {
+	if err == nil {
+		g.fetch.WarnOfSecrets(ctx, r)
+		return nil
 	}
-	return r, err
+	return g.secrets.Error(g.fetch.Redactor().Error(err))
 }
 
 // IsHandler reports whether the loader is a script with a fetch handler.
@@ -303,10 +303,9 @@ func (g guardedBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loa
 		return g.loadApart(ctx, reqs, func(i int) bool { return i >= len(reqs)/2 })
 	}
 	for i := range out {
-		out[i].Result, out[i].Err = g.withoutSecrets(reqs[i].Key, out[i].Result, out[i].Err)
+		out[i].Err = g.inspect(ctx, out[i].Result, out[i].Err)
 	}
-	_, err = g.withoutSecrets("", loader.Result{}, err)
-	return out, err
+	return out, g.inspect(ctx, loader.Result{}, err)
 }
 
 // loadApart loads the requests in two parts, neither of which may be empty.

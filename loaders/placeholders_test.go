@@ -2,7 +2,6 @@ package loaders_test
 
 import (
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -195,15 +194,10 @@ export async function loadAll(keys) {
 	}
 }
 
-func TestSecretStaysOutOfOtherNamespacesKeys(t *testing.T) {
-	l := (&sources{t: t}).open(loaders.Spec{Engine: loaders.JS, Name: "a.js", Source: []byte(searchScript), Codec: "string", Isolation: "trusted"})
-	expectText(t, l, "get/page:"+base64.StdEncoding.EncodeToString([]byte("key="+apiKey)), "the key contains secret api")
-}
-
 func TestTokenStaysOutOfLogsAndErrors(t *testing.T) {
 	const source = `export async function load(key) {
   if (key === "use") await fetch("https://origin.test/", { headers: { authorization: "Bearer {{secret:token}}" } })
-  const text = await (await fetch("https://origin.test/token")).text()
+  const text = key === "use" ? await (await fetch("https://origin.test/token")).text() : key
   console.log(text)
   throw Object.assign(new Error(text), { body: text })
 }`
@@ -218,7 +212,7 @@ func TestTokenStaysOutOfLogsAndErrors(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	expectText(t, l, "use", "****")
-	_, err = l.Load(t.Context(), loader.Request{Key: "later"})
+	_, err = l.Load(t.Context(), loader.Request{Key: accessToken})
 	failure, _ := errors.AsType[*loader.Error](err)
 	if said := fmt.Sprintf("%#v %s", failure, log.String()); strings.Contains(said, accessToken) || strings.Count(said, "(secret)") < 3 {
 		t.Errorf("the error and the log: %s", said)

@@ -7,7 +7,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 )
 
-// secretFilter keeps OAuth tokens and encoded secrets out of a guest's lines.
+// secretFilter keeps OAuth tokens out of a guest's lines.
 // The logs themselves know only the configured values.
 type secretFilter struct {
 	slog.Handler

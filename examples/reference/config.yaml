@@ -376,6 +376,8 @@ namespaces:                                  # namespaces by name; required unle
             # params:                        # further parameters of the token request, such as audience
               # audience: https://api.example.com
           # expose: false                    # let the loader's code read the secret
+          ## auto | everywhere | off: where responses are masked (default: auto, which covers credentials and echoes of the request)
+          # mask: auto
           # origins: []                      # origins that may receive the secret (default: all of allow.http)
           # params: ["*"]                    # query and form parameters that may carry the secret; [] for headers only
       allow:                                 # what the loader may access; everything else is denied

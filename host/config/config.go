@@ -311,6 +311,7 @@ type Secret struct {
 	Params  []string // see capability.FetchSecret
 	// OAuth is set for an access token, which has no Value. The tag keeps the digests of definitions on disk valid.
 	OAuth *capability.OAuth `json:",omitempty"`
+	Mask  string            `json:",omitempty"` // see capability.FetchSecret
 }
 
 // LoaderLimits bound one call of a loader; 0 where its engine has no such limit.

@@ -136,7 +136,7 @@ func (r *reader) programLimits(n *document.Node, l *Loader) {
 	l.Limits.MaxHTTPRequests, l.Limits.MaxHTTPBytes = 0, 0
 	for name, s := range l.Secrets {
 		at := n.Get("secrets", name)
-		r.without("cannot be enforced for a process plug-in, which sends its own requests; remove it", at.Get("origins"))
+		r.without("cannot be enforced for a process plug-in, which sends its own requests; remove it", at.Get("origins"), at.Get("mask"))
 		if s.Origins = nil; s.Expose {
 			l.Secrets[name] = s
 			continue

@@ -9,6 +9,7 @@ import (
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/internal/secret/placeholder"
+	"github.com/cocache/cocache/loaders/capability"
 )
 
 // originSecrets returns the secrets that an http loader uses: in its headers, to get OAuth tokens, and for TLS. n is the loader.
@@ -28,13 +29,13 @@ func (r *reader) originSecrets(n *document.Node, l *Loader) map[string]Secret {
 					r.Fail(e.Value, "cannot have the secret %s, which loader.fetch.tls uses", name)
 				case s.OAuth != nil:
 					names = append(names, clientSecrets(s.OAuth)...)
-				case len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:
+				case s.Mask != capability.MaskOff && len(strings.TrimSpace(s.Value)) < plan.MinOriginSecret:
 					report := r.Warn // what earlier releases have accepted must still start
 					if r.strict {
 						report = r.Fail
 					}
 					report(e.Value, "requests to the origin fail, because the secret %s has fewer than %d bytes and "+
-						"could not be masked in responses; use a longer one", name, plan.MinOriginSecret)
+						"could not be masked in responses; use a longer one, or set its mask to off", name, plan.MinOriginSecret)
 				}
 			}
 		}

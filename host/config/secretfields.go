@@ -36,6 +36,8 @@ func (s *Secret) fields() field.Section {
 		{Name: "oauth", Doc: "makes the secret an access token from the client-credentials flow, for use in headers",
 			Value: field.Nested(oauthFields(oauth)).When(s.OAuth != nil).Then(func(*field.Reader, *document.Node) { s.OAuth = oauth })},
 		{Name: "expose", Doc: "let the loader's code read the secret", Value: field.Switch(&s.Expose)},
+		{Name: "mask", Doc: "where responses are masked (default: auto, which covers credentials and echoes of the request)", Example: capability.MaskAuto,
+			Value: field.Unless(&s.Mask, field.OneOf(&s.Mask, capability.MaskAuto, capability.MaskEverywhere, capability.MaskOff))},
 		{Name: "origins", Doc: "origins that may receive the secret (default: all of allow.http)", Value: endpoint.Origins(&s.Origins)},
 		{Name: "params", Doc: "query and form parameters that may carry the secret; [] for headers only", Example: "*", Value: secretParams(&s.Params)},
 	}

@@ -19,14 +19,14 @@ import (
 
 func TestFetchSettingsReachTheOrigin(t *testing.T) {
 	origin := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.WriteString(w, strings.Replace(r.URL.RawQuery, "hunter%2F2", "right", 1)+"&echo="+r.FormValue("k"))
+		_, _ = io.WriteString(w, strings.Replace(r.URL.RawQuery, "hunter%2F2", "right", 1)+"&echo="+r.FormValue("key"))
 	}))
 	defer origin.Close()
 	dir := t.TempDir()
 	for name, content := range map[string]string{
 		"ca.pem": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: origin.Certificate().Raw})),
 		"loader.js": `export async function load(key, ctx) {
-			const r = await ctx.fetch("ORIGIN?" + new URLSearchParams({ k: "{{secret:k}}", q: key }) + "&h={{secret:h}}")
+			const r = await ctx.fetch("ORIGIN?" + new URLSearchParams({ key: "{{secret:k}}", q: key }) + "&h={{secret:h}}")
 			if (key === "throw") throw new Error(await r.text())
 			return r.text()
 		}`,
@@ -56,7 +56,7 @@ namespaces:
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Close() }()
-	if r, err := l.Load(t.Context(), loader.Request{Key: "a"}); err != nil || string(r.Value) != "k=right&q=a&h={{secret:h}}&echo=********" {
+	if r, err := l.Load(t.Context(), loader.Request{Key: "a"}); err != nil || string(r.Value) != "key=right&q=a&h={{secret:h}}&echo=********" {
 		t.Errorf("value %s, error %v", r.Value, err)
 	}
 	for key, want := range map[string]string{"throw": "echo=********", "{{secret:k}}": "loader.secrets.k.params"} {

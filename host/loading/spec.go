@@ -39,7 +39,7 @@ func Spec(ns config.Namespace) loaders.Spec {
 	}
 	for name, secret := range l.Secrets {
 		s.Secrets[name] = capability.FetchSecret{Value: secret.Value, Origins: secret.Origins, Params: secret.Params,
-			Exposed: secret.Expose, OAuth: secret.OAuth}
+			Exposed: secret.Expose, OAuth: secret.OAuth, Mask: secret.Mask}
 		if secret.Expose {
 			s.Exposed[name] = secret.Value
 		}

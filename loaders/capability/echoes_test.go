@@ -88,7 +88,7 @@ func TestMaskIsRestoredOnlyInItsPlace(t *testing.T) {
 	other, _ := linker(t, nil)
 	secrets := map[string]FetchSecret{"a": {Value: first, Origins: []string{origin.URL}}, "b": {Value: second}}
 	load := localFetcher(t, FetchConfig{Secrets: secrets}, origin, other).Begin()
-	link := string(mustDo(t, load, FetchRequest{URL: origin.URL + "/link?a={{secret:a}}&b={{secret:b}}"}).Body)
+	link := string(mustDo(t, load, FetchRequest{URL: origin.URL + "/link?app_key={{secret:a}}&api_key={{secret:b}}"}).Body)
 	const search = "&q=************"
 	if mustDo(t, load, FetchRequest{URL: origin.URL + link + search}); *got != "/?app_key="+first+"&api_key="+second+search {
 		t.Errorf("%s was sent as %s", link, *got)
@@ -183,7 +183,7 @@ func TestWhatIsMasked(t *testing.T) {
 		"hidden": {Value: "hidden-secret"}, "exposed": {Value: "exposed-secret", Exposed: true}, "unused": {Value: "unused-secret"}, "tiny": {Value: "tiny"},
 	}}, origin).Begin()
 	for _, header := range []string{"{{secret:hidden}} {{secret:exposed}} {{secret:tiny}}", "a later request of the load"} {
-		resp := mustDo(t, load, FetchRequest{URL: origin.URL, Header: http.Header{"X": {header}}})
+		resp := mustDo(t, load, FetchRequest{URL: origin.URL, Header: http.Header{"X-Key": {header}}})
 		got := fmt.Sprint(string(resp.Body), resp.Trailer, resp.Header["X-Hidden-Secret"])
 		if got != "************* exposed-secret unused-secret tinymap[X-Last:[{{secret:hidden}}]] []" {
 			t.Errorf("%s: got %s", header, got)
@@ -222,7 +222,7 @@ func TestOriginCannotAskForASecretInAHeader(t *testing.T) {
 		if strings.Contains(r.RequestURI+fmt.Sprint(r.Header), "hunter2") || r.Header.Get("Authorization") == basicAuth("a:hunter2") {
 			t.Errorf("the origin got %s %v", r.RequestURI, r.Header)
 		}
-		w.Header()["X-Next"] = []string{"{{secret:k}}", "%7b{secret%3ak}}", basicAuth("a:{{secret:k}}")}
+		w.Header()["X-Next"] = []string{"{{secret:k}}", "%7b{secret%3ak}}", "{{%73ecret:k}}secret", basicAuth("a:{{secret:k}}")}
 	})
 	f := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: "hunter2"}}}, origin)
 	for _, next := range mustFetch(t, f, FetchRequest{URL: origin.URL}).Header["X-Next"] {
@@ -267,20 +267,24 @@ func TestUnchangedPlaceholdersAreReported(t *testing.T) {
 	}
 }
 
-// FuzzEchoes checks that no text around a secret keeps it from being masked, or from being restored.
-func FuzzEchoes(f *testing.F) {
-	f.Add("/?a=1&key=", "&b")
-	f.Add("\xff%2", "secret-valu")
-	f.Fuzz(func(t *testing.T, before, after string) {
-		const value = "secret-value"
-		load := (&Fetcher{secrets: map[string]secret{"k": newSecret(value)}}).Begin()
-		_ = load.echoes.note(secretMask{newSecret(value)})
-		resp := FetchResponse{Body: []byte(before + "=" + value + "&" + after)}
-		_ = load.hideSecrets(context.Background(), &resp, origin{})
-		restored, _ := load.echoes.restore(string(resp.Body), new(hop), func(s secret, _ string) (string, error) { return s.value, nil })
-		isAmbiguous := strings.Contains(before+after, value) || maskInURL().MatchString(before+after)
-		if strings.Contains(string(resp.Body), value) || !isAmbiguous && restored != before+"="+value+"&"+after {
-			t.Errorf("masked as %q, and restored as %q", resp.Body, restored)
-		}
-	})
+func TestLinkThatWasReadAsATemplateCanBeFollowed(t *testing.T) {
+	origin, got := linker(t, func(h http.Header, _ string) string { h.Set("Link", "</?key="+url.QueryEscape(apiKey)+">"); return "" })
+	load := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: apiKey}}}, origin).Begin()
+	mustDo(t, load, keyInHeader(origin.URL+"/link"))
+	next := FetchRequest{URL: origin.URL + "/?filter={}&key={}"}
+	if mustDo(t, load, next); *got != "/?filter={}&key="+apiKey {
+		t.Errorf("the origin got %s", *got)
+	}
+	if _, err := load.Do(WithKey(t.Context(), "key={}"), next); !errors.Is(err, ErrDenied) {
+		t.Errorf("with a reader's braces: %v", err)
+	}
+}
+
+func TestShortSecretInALinkIsMaskedAndRestored(t *testing.T) {
+	origin, got := linker(t, func(_ http.Header, base string) string { return base + "/next?key=s3cr" })
+	load := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: "s3cr"}}}, origin).Begin()
+	link := string(mustDo(t, load, FetchRequest{URL: origin.URL + "/link?key={{secret:k}}"}).Body)
+	if mustDo(t, load, FetchRequest{URL: link}); link != origin.URL+"/next?key=****" || *got != "/next?key=s3cr" {
+		t.Errorf("%s was sent as %s", link, *got)
+	}
 }

@@ -3,12 +3,15 @@ package capability
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -49,7 +52,7 @@ type FetchConfig struct {
 	// Secrets may be named as {{secret:name}} in header values, Basic credentials,
 	// query values and the values of a form body.
 	Secrets map[string]FetchSecret
-	// Source is the loader's code, which shows CheckOutcome the secrets that it uses. It is not kept.
+	// Source has no effect.
 	Source []byte
 	// TokenOrigins are allowed in addition to Origins, but only for the token URLs of OAuth secrets.
 	TokenOrigins []string
@@ -92,7 +95,19 @@ type FetchSecret struct {
 	Exposed bool
 	// OAuth, if set, gives the secret its value. Such a secret can be sent only in headers.
 	OAuth *OAuth
+	// Mask is MaskAuto, MaskEverywhere or MaskOff. Empty means MaskAuto.
+	Mask string
 }
+
+// The values of FetchSecret.Mask say where responses are masked.
+const (
+	// MaskAuto masks the echoes of a request, and every occurrence of what it has sent as a credential.
+	MaskAuto = "auto"
+	// MaskEverywhere masks every occurrence in every response, even if the secret is exposed or was not sent.
+	MaskEverywhere = "everywhere"
+	// MaskOff leaves responses unchanged, and gives no warnings.
+	MaskOff = "off"
+)
 
 // Fetcher performs the HTTP requests of one namespace's loader. It keeps
 // connections of its own, uses no cookies, and judges each origin,
@@ -111,7 +126,9 @@ type Fetcher struct {
 	warnings    warnings
 	counts      fetchCounts
 
-	watched secretSet // see leaks.go
+	secretNames []string
+	tokenOwner  tokenOwner
+	known       atomic.Pointer[knownSecrets]
 
 	tlsSecrets    []string // which are not among secrets
 	isTokenClient bool
@@ -139,7 +156,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	}
 	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes, underPlan: c.UnderPlan}
 	f.handlerOrigin = c.HandlerOrigin
-	f.watched.owner = tokenOwner{c.Tenant.Name, c.Namespace}
+	f.tokenOwner = tokenOwner{c.Tenant.Name, cmp.Or(c.Namespace, rand.Text())}
 	f.listed = allowed.byText()
 	for _, p := range c.Networks {
 		f.networks = append(f.networks, unmapPrefix(p))
@@ -172,7 +189,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if err := f.openTokenSources(c); err != nil {
 		return nil, err
 	}
-	f.watchOwnSecrets(c.Source)
+	f.secretNames = slices.Collect(maps.Keys(f.secrets))
 	if c.Tenant.OriginConnections > 0 {
 		c.Tenant.updateAccount(func(a *originAccount) { a.pools[f.pool] = true })
 	}
@@ -220,7 +237,7 @@ type MemoryReserver interface {
 func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
 	b := &FetchBudget{f: f, memory: m}
 	if f != nil && len(f.secrets) > 0 {
-		b.echoes, b.inputs = new(echoes), new(Inputs)
+		b.echoes, b.inputs = &echoes{fetcher: f}, new(Inputs)
 	}
 	return b
 }

@@ -18,7 +18,7 @@ import (
 // and replaces req.URL. The address rules, TLS settings and egress proxy apply as in Do. Redirects
 // are not followed, the body is not read, and secrets are substituted only in FetchConfig.ForwardHeaders.
 func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
-	if len(f.origins) == 1 && (len(f.forwardTemplates) > 0 || f.watched.hasValidToken()) {
+	if len(f.origins) == 1 && (len(f.forwardTemplates) > 0 || issuedTokens.hasValid(f.tokenOwner)) {
 		return f.forwardWithHeaders(ctx, req, target)
 	}
 	return f.forward(ctx, req, target)

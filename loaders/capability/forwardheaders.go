@@ -4,6 +4,7 @@ package capability
 // clients of an origin that repeats them.
 
 import (
+	"compress/gzip"
 	"context"
 	"fmt"
 	"io"
@@ -16,54 +17,37 @@ import (
 
 	"github.com/cocache/cocache/internal/net/http1"
 	"github.com/cocache/cocache/internal/net/httpfield"
+	"github.com/cocache/cocache/loaders/internal/masking"
 )
 
 // forwardedHeaders are the headers to add, with their secrets filled in.
 type forwardedHeaders struct {
 	header http.Header
-	mask   secretMask
-	forms  []bodyForm // of the secrets in a body
-
-	watched *secretSet        // the Fetcher's; may be nil
-	tokens  *forwardedHeaders // of watched, when forms was made
-}
-
-// successor masks the namespace's OAuth tokens if they have changed, and is nil otherwise. An origin may repeat a
-// new token in a response that is still in progress.
-func (own *forwardedHeaders) successor() *forwardedHeaders {
-	if own.watched == nil {
-		return nil
-	}
-	if tokens := own.watched.current().tokens; tokens != own.tokens {
-		return tokens
-	}
-	return nil
+	sent   sentSecrets
+	echoes *echoes
 }
 
 // headersToForward returns the same headers until they have an OAuth token that is replaced. A tenant may store
 // a secret later, so a missing one fails only requests.
 func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, error) {
 	if own := f.forwarded.Load(); own != nil {
-		if isCurrent, err := own.mask.hasCurrentTokens(ctx); isCurrent || err != nil {
+		if isCurrent, err := own.sent.hasCurrentTokens(ctx); isCurrent || err != nil {
 			return own, err
 		}
 	}
-	header, mask, err := f.expand(ctx, &hop{origin: f.origins[0], header: f.forwardTemplates})
+	header, sent, err := f.expand(ctx, &hop{origin: f.origins[0], header: f.forwardTemplates})
 	if err != nil {
 		return nil, err
 	}
-	watched := f.watched.current()
-	own := &forwardedHeaders{header: header, mask: mask, watched: &f.watched, tokens: watched.tokens}
-	for _, s := range mask {
-		if len(s.core()) < minMaskLength {
-			return nil, fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; no request is sent until it has a longer value", s.name, minMaskLength)
+	for _, s := range sent {
+		if s.mask != MaskOff && len(s.searched.Value) < masking.MinCredentialLength {
+			return nil, fmt.Errorf("secret %s must have at least %d bytes, so that it can be masked in responses; "+
+				"no request is sent until it has a longer value, or its mask is off", s.name, masking.MinCredentialLength)
 		}
-		own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
 	}
-	for _, s := range watched.secrets {
-		if s.isToken() && !slices.ContainsFunc(mask, s.equals) { // an origin may have kept an earlier token
-			own.forms = slices.Concat(own.forms, s.forms(), s.encodings())
-		}
+	own := &forwardedHeaders{header: header, sent: sent, echoes: &echoes{fetcher: f}}
+	if err := own.echoes.note(sent); err != nil {
+		return nil, err
 	}
 	f.forwarded.Store(own)
 	return own, nil
@@ -81,7 +65,7 @@ func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, tar
 			return nil, http1.NotSent(err)
 		}
 		resp, err := f.forwardWith(ctx, own, req, target)
-		if err != nil || !isUnauthenticated(resp.StatusCode, resp.Header) || attempt > 1 || !own.mask.replaceTokens(ctx) {
+		if err != nil || !isUnauthenticated(resp.StatusCode, resp.Header) || attempt > 1 || !own.sent.replaceTokens(ctx) {
 			return resp, err
 		}
 		req = req.Clone(ctx) // the transport may still be using it
@@ -99,7 +83,7 @@ func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *h
 	maps.Copy(header, req.Header)
 	maps.Copy(header, own.header)
 	req.Header = header
-	if len(own.mask) == 0 && !f.watched.hasValidToken() {
+	if own.echoes.mask() == nil {
 		return f.forward(ctx, req, target)
 	}
 	if method := strings.ToUpper(req.Method); method == http.MethodTrace || method == "TRACK" { // their purpose is an echo
@@ -112,53 +96,37 @@ func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *h
 	header["Accept-Encoding"] = []string{"identity"}
 	// This hook runs before those that ctx already has.
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(_ int, h textproto.MIMEHeader) error {
-		own.maskHeader(http.Header(h))
+		maskHeader(own.echoes.mask(), h, func(string, masking.Match) {})
 		return nil
 	}})
 	resp, err := f.forward(ctx, req, target)
 	if err != nil {
-		return nil, own.mask.error(err)
+		return nil, own.echoes.maskError(err)
 	}
-	if err := own.maskResponse(resp); err != nil {
+	if err := own.maskResponse(ctx, resp); err != nil {
 		_ = resp.Body.Close()
 		return nil, err
 	}
 	return resp, nil
 }
 
-func (own *forwardedHeaders) maskHeader(h http.Header) {
-	for name, values := range h {
-		for i, value := range values {
-			value = own.mask.text(value)
-			masked := []byte(value)
-			find([]byte(value), own.forms, func(start, end int) { overwrite(masked[start:end]) })
-			values[i] = string(masked)
-		}
-		if slices.ContainsFunc(own.mask, func(s secret) bool { return s.isInName(name) }) {
-			delete(h, name)
-		}
-	}
-	if next := own.successor(); next != nil {
-		next.maskHeader(h)
-	}
-}
-
-func (own *forwardedHeaders) maskResponse(resp *http.Response) error {
-	resp.Status = own.mask.text(resp.Status)
-	own.maskHeader(resp.Header)
-	own.maskHeader(resp.Trailer)
-	body := &maskedBody{own: own, resp: resp, from: resp.Body, Closer: resp.Body}
+func (own *forwardedHeaders) maskResponse(ctx context.Context, resp *http.Response) error {
+	stream := masking.Stream{From: resp.Body, Rules: own.echoes.mask, Found: own.echoes.fetcher.warner(ctx)}
+	body := &maskedBody{Closer: resp.Body, stream: stream, echoes: own.echoes, resp: resp}
+	resp.Status = own.echoes.mask().Message(resp.Status)
+	body.maskHeader(resp.Header)
+	body.maskHeader(resp.Trailer)
 	if conn, ok := resp.Body.(io.ReadWriteCloser); ok && resp.StatusCode == http.StatusSwitchingProtocols {
-		body.interactive = true
+		body.stream.IsInteractive = true
 		resp.Body = maskedConn{body, conn}
 		return nil
 	}
-	body.interactive = strings.HasPrefix(resp.Header.Get("Content-Type"), "application/grpc")
+	body.stream.IsInteractive = strings.HasPrefix(resp.Header.Get("Content-Type"), "application/grpc")
 	codings := slices.DeleteFunc(slices.Collect(httpfield.Members(resp.Header["Content-Encoding"])), func(name string) bool { return strings.EqualFold(name, "identity") })
 	switch coding := strings.ToLower(strings.Join(codings, ",")); coding {
 	case "":
 	case "gzip", "x-gzip":
-		body.from, resp.ContentLength = &gunzipper{from: resp.Body}, -1
+		body.stream.From, resp.ContentLength = &gunzipper{from: resp.Body}, -1
 		for _, name := range [...]string{"Content-Encoding", "Content-Length", "Content-Md5", "Content-Digest", "Repr-Digest", "Digest"} {
 			delete(resp.Header, name)
 		}
@@ -167,4 +135,52 @@ func (own *forwardedHeaders) maskResponse(resp *http.Response) error {
 	}
 	resp.Body = body
 	return nil
+}
+
+// maskedBody also masks the trailers and the error that end a body.
+type maskedBody struct {
+	io.Closer
+	stream masking.Stream
+	echoes *echoes
+	resp   *http.Response
+}
+
+func (b *maskedBody) Read(p []byte) (int, error) {
+	n, err := b.stream.Read(p)
+	switch {
+	case err == io.EOF:
+		b.maskHeader(b.resp.Trailer)
+	case err != nil:
+		clear(b.resp.Trailer)
+		err = b.echoes.maskError(err)
+	}
+	return n, err
+}
+
+func (b *maskedBody) maskHeader(header http.Header) {
+	maskHeader(b.echoes.mask(), header, func(_ string, m masking.Match) { b.stream.Found(m) })
+}
+
+// maskedConn is the body of an upgrade.
+type maskedConn struct {
+	*maskedBody
+	io.Writer
+}
+
+// CloseWrite passes on the end of the client's data.
+func (c maskedConn) CloseWrite() error { return closeWrite(c.Writer) }
+
+// gunzipper decodes a body. Unlike gzip.NewReader, creating it does not wait for the body.
+type gunzipper struct {
+	from    io.Reader
+	decoder *gzip.Reader
+}
+
+func (g *gunzipper) Read(p []byte) (_ int, err error) {
+	if g.decoder == nil {
+		if g.decoder, err = gzip.NewReader(g.from); err != nil {
+			return 0, err
+		}
+	}
+	return g.decoder.Read(p)
 }

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/loaders/internal/masking"
 )
 
 // offlineFetcher is used only to check and prepare requests. It sends none.
@@ -35,25 +37,25 @@ func FuzzRequest(f *testing.F) {
 		if err != nil {
 			return
 		}
-		mask, err := fetcher.Begin().expandParams(t.Context(), h)
+		sent, err := fetcher.Begin().expandParams(t.Context(), h)
 		if err != nil {
 			return
 		}
-		if echo := mask.text(h.query); len(mask) > 0 && strings.Contains(echo, url.QueryEscape(secret)) {
+		if echo := masking.NewSet(sent.rules()...).Message(h.query); len(sent) > 0 && strings.Contains(echo, url.QueryEscape(secret)) {
 			t.Fatalf("the masked query is %q", echo)
 		}
 		var wire bytes.Buffer
 		if err := h.request(h.header, false).Write(&wire); err != nil {
 			t.Fatal(err)
 		}
-		sent := wire.String()
+		written := wire.String()
 		in := bufio.NewReader(&wire)
 		got, err := http.ReadRequest(in)
 		if _, malformedPath := err.(*url.Error); malformedPath {
 			return // URLs may contain a stray %, which net/http rejects
 		}
 		if err != nil || got.Host != "api.example" || got.Method != h.method || in.Buffered()+wire.Len() > 0 {
-			t.Fatalf("sent %q: %v", sent, err)
+			t.Fatalf("sent %q: %v", written, err)
 		}
 	})
 }

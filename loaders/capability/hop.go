@@ -227,7 +227,7 @@ func isRedirect(status int) bool {
 
 // nextHop is where an answer points, if that is allowed. What proves who asks
 // does not travel to another origin.
-func (f *Fetcher) nextHop(h *hop, status int, location string, mask secretMask) (*hop, error) {
+func (f *Fetcher) nextHop(h *hop, status int, location string, inParams sentSecrets) (*hop, error) {
 	base := h.public
 	if base == nil {
 		base, _ = weburl.Parse(h.url, nil) // nil if escaping has made it too long, so that a relative location fails
@@ -245,7 +245,7 @@ func (f *Fetcher) nextHop(h *hop, status int, location string, mask secretMask) 
 		next.method, next.body, next.secretBody = h.method, h.body, h.secretBody
 	}
 	if next.origin != h.origin {
-		if next.secretBody || mask.text(location) != location {
+		if next.secretBody || inParams.occurIn(location) {
 			return nil, fetchError(h.origin, errSecretRedirected(next.origin))
 		}
 		delete(next.header, "Authorization")

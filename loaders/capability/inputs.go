@@ -15,6 +15,9 @@ import (
 	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
+// maxUses bounds the places that Inputs remembers.
+const maxUses = 256
+
 // Inputs records whether a guest's state has received a secret placeholder. Each call has its own, unless it uses
 // FetchBudget.ShareInputs. The zero value is ready for use.
 type Inputs struct {
@@ -39,21 +42,17 @@ func (b *FetchBudget) HasPlaceholder() bool {
 	return b != nil && b.inputs != nil && b.inputs.HasPlaceholder()
 }
 
-// KeyHasPlaceholder reports whether the loader has secrets, and WithKey has found a placeholder.
+// KeyHasPlaceholder reports whether WithKey has found the placeholder of one of the loader's secrets.
 // The call's state must then not be reused either.
 func (f *Fetcher) KeyHasPlaceholder(ctx context.Context) bool {
-	return f != nil && len(f.secrets) > 0 && hasUntrustedKey(ctx)
+	return f != nil && len(f.secrets) > 0 &&
+		slices.ContainsFunc(untrustedKeys(ctx), func(key string) bool { return placeholder.InKey(key, f.secretNames) })
 }
 
 // Read reads another namespace for the call. r is nil if the loader may read none.
 func (b *FetchBudget) Read(ctx context.Context, r Reader, namespace, key string) (v Read, found bool, err error) {
 	if r == nil {
 		return Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, ErrDenied)
-	}
-	if b.f != nil {
-		if err := b.f.checkKey(namespace, key); err != nil {
-			return Read{}, false, err
-		}
 	}
 	v, found, err = r.Read(withoutKey(ctx), namespace, key)
 	b.noteText(v.Value)
@@ -71,7 +70,7 @@ func (b *FetchBudget) Query(ctx context.Context, db Querier, q Query) ([]byte, e
 
 // noteBytes and the functions after it must see each input before the guest does.
 func (b *FetchBudget) noteBytes(input []byte) {
-	if b.inputs != nil && !b.inputs.HasPlaceholder() && placeholder.OccursEscaped(input) {
+	if b.inputs != nil && !b.inputs.HasPlaceholder() && placeholder.InData(input, b.f.secretNames) {
 		b.inputs.hasPlaceholder.Store(true)
 	}
 }
@@ -109,8 +108,7 @@ type secretUse struct {
 }
 
 // use records that the hop has a secret in a header or a parameter.
-func (f *Fetcher) use(h *hop, s secret, header, param string) {
-	f.watched.add(s)
+func (h *hop) use(s secret, header, param string) {
 	if isConfigured := header != "" && s.only != nil || param != "*" && slices.Contains(s.params, param); !isConfigured {
 		h.uses = append(h.uses, secretUse{s.name, h.origin, header, param})
 	}
@@ -127,13 +125,13 @@ func (b *FetchBudget) admit(ctx context.Context, uses []secretUse) error {
 	for _, use := range uses {
 		switch {
 		case slices.Contains(in.uses, use):
-		case in.HasPlaceholder() || hasUntrustedKey(ctx):
+		case in.HasPlaceholder() || b.f.KeyHasPlaceholder(ctx):
 			b.restricted.Store(true)
 			if watcher, ok := ctx.Value(restrictionWatcher{}).(*atomic.Bool); ok {
 				watcher.Store(true)
 			}
 			return use.refusal()
-		case len(in.uses) < maxEchoes:
+		case len(in.uses) < maxUses:
 			in.uses = append(in.uses, use)
 		}
 	}

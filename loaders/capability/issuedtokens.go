@@ -13,6 +13,8 @@ import (
 )
 
 const (
+	// maxWatchedTokens bounds the unexpired tokens of one namespace. After 401s, that many renewals take ten minutes.
+	maxWatchedTokens = 64
 	// maxIssuedTokenBytes bounds the table, because a tenant's server chooses the size and lifetime of its tokens.
 	maxIssuedTokenBytes = 32 << 20
 	// issuedTokenOverhead is about what a token takes besides its value.
@@ -49,11 +51,13 @@ func (t *tokenTable) of(owner tokenOwner) []*issuedToken {
 	return t.byOwner[owner]
 }
 
+// hasValid reports whether the owner has an unexpired token, even if a reload has removed its secret.
+func (t *tokenTable) hasValid(owner tokenOwner) bool {
+	return slices.ContainsFunc(t.of(owner), func(token *issuedToken) bool { return !token.isExpired() })
+}
+
 // add keeps a token until it expires, its owner has maxWatchedTokens later ones, or the table is full.
 func (t *tokenTable) add(owner tokenOwner, token *issuedToken) {
-	if owner.namespace == "" {
-		return
-	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byOwner == nil {

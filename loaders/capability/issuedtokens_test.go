@@ -98,7 +98,7 @@ func TestResponseThatSpansAReloadHidesTheNextToken(t *testing.T) {
 			w.Fatal(err)
 		}
 		resp := &http.Response{Body: io.NopCloser(strings.NewReader("a token-1 b token-2"))}
-		if err := own.maskResponse(resp); err != nil {
+		if err := own.maskResponse(w.Context(), resp); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(100 * time.Second)

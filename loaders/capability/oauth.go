@@ -26,6 +26,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/cocache/cocache/internal/lazy"
+	"github.com/cocache/cocache/loaders/internal/masking"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -102,7 +103,7 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 			template.tokens = newTokenSource(template, s.OAuth.requester(f.tokenClient), &f.warnings)
 			template.tokens.client = f.tokenClient
 			settings := fmt.Appendf(nil, "%#v", []any{name, *s.OAuth, client.Secrets, client.Origins, c.TLS})
-			template.tokens.resume(f.watched.owner, sha256.Sum256(settings))
+			template.tokens.resume(f.tokenOwner, sha256.Sum256(settings))
 			f.secrets[name] = template
 		}
 	}
@@ -116,8 +117,7 @@ func newTokenSource(template secret, request func(context.Context) (*oauth2.Toke
 	return t
 }
 
-// resume starts with the owner's newest token from these settings, if there is one. Each further token would make
-// every search for secrets slower.
+// resume starts with the owner's newest token from these settings, if there is one.
 func (t *tokenSource) resume(owner tokenOwner, settings [sha256.Size]byte) {
 	t.owner = owner
 	t.settings = settings
@@ -214,8 +214,8 @@ func (t *tokenSource) start(now time.Time) bool {
 		ctx, cancel := context.WithTimeout(t.ctx, tokenTimeout)
 		defer cancel()
 		token, err := t.request(ctx)
-		if err == nil && (len(token.AccessToken) < minMaskLength || len(token.AccessToken) > maxTokenBytes) {
-			err = fmt.Errorf("the token has %d bytes, but must have %d to %d", len(token.AccessToken), minMaskLength, maxTokenBytes)
+		if err == nil && (len(token.AccessToken) < masking.MinCredentialLength || len(token.AccessToken) > maxTokenBytes) {
+			err = fmt.Errorf("the token has %d bytes, but must have %d to %d", len(token.AccessToken), masking.MinCredentialLength, maxTokenBytes)
 		}
 		t.finish(now, token, t.explain(err))
 	}()
@@ -245,16 +245,9 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 }
 
 func (t *tokenSource) use(token *issuedToken) {
-	t.token = t.template.withToken(token)
+	t.token = t.template.withValue(token.value)
 	t.renewAt = token.requested.Add(token.lifetime - token.lifetime/4)
 	t.expires = token.requested.Add(token.lifetime - min(token.lifetime/10, maxExpiryMargin))
-}
-
-func (s secret) isToken() bool { return !s.expires.IsZero() }
-
-func (s secret) withToken(token *issuedToken) secret {
-	s.expires = token.expires
-	return s.withValue(token.value)
 }
 
 // oauthErrorCode has the form of the registered codes, such as invalid_client.
@@ -294,8 +287,8 @@ func (t *tokenSource) close() {
 
 // replaceTokens is called after an origin has answered 401 to a request with these secrets. It reports
 // whether the request would now have another token.
-func (m secretMask) replaceTokens(ctx context.Context) (replaced bool) {
-	for _, s := range m {
+func (sent sentSecrets) replaceTokens(ctx context.Context) (replaced bool) {
+	for _, s := range sent {
 		if s.tokens != nil && s.tokens.replace(ctx, s.value) {
 			replaced = true
 		}
@@ -304,8 +297,8 @@ func (m secretMask) replaceTokens(ctx context.Context) (replaced bool) {
 }
 
 // hasCurrentTokens reports whether a request would get the same tokens now.
-func (m secretMask) hasCurrentTokens(ctx context.Context) (bool, error) {
-	for _, s := range m {
+func (sent sentSecrets) hasCurrentTokens(ctx context.Context) (bool, error) {
+	for _, s := range sent {
 		if s.tokens == nil {
 			continue
 		}

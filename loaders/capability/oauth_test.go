@@ -3,7 +3,6 @@ package capability
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -206,9 +205,9 @@ func TestTokenRequestsBackOff(t *testing.T) {
 func TestClientSecretStaysOutOfTheLog(t *testing.T) {
 	var log capture.Buffer
 	inOAuthWorld(t, func(c *FetchConfig) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }, func(w *oauthWorld) {
-		echo := base64.StdEncoding.EncodeToString([]byte("client-password"))
+		const echo = "client-password"
 		w.answer = `400 {"error": "invalid_client", "error_description": "got ` + echo + `"}`
-		if _, err := w.get("/"); err == nil || strings.Contains(log.String(), echo) || !strings.Contains(log.String(), "got (secret)") {
+		if _, err := w.get("/"); err == nil || strings.Contains(log.String(), echo) || !strings.Contains(log.String(), "got *******") {
 			w.Errorf("got %v, and the log has %s", err, log.String())
 		}
 	})
@@ -270,17 +269,18 @@ func TestForwardMasksEarlierTokens(t *testing.T) {
 
 func TestForwardMasksTokensThatArriveDuringAResponse(t *testing.T) {
 	inOAuthWorld(t, nil, func(w *oauthWorld) {
-		renew := func() *forwardedHeaders {
-			time.Sleep(100 * time.Second)
-			own, err := w.f.headersToForward(w.Context())
-			if err != nil {
-				w.Fatal(err)
-			}
-			return own
+		own, err := w.f.headersToForward(w.Context())
+		if err != nil {
+			w.Fatal(err)
+		}
+		renew := func() {
+			time.Sleep(rejectionInterval)
+			current, _ := w.f.headersToForward(w.Context())
+			current.sent.replaceTokens(w.Context())
 		}
 		body, origin := io.Pipe()
 		resp := &http.Response{Body: body, Trailer: http.Header{"Echo": {"token-4"}}}
-		if err := renew().maskResponse(resp); err != nil {
+		if err := own.maskResponse(w.Context(), resp); err != nil {
 			w.Fatal(err)
 		}
 		go func() {

@@ -5,25 +5,18 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/secret/placeholder"
+	"github.com/cocache/cocache/loaders/internal/masking"
 )
 
 var formStart = lazy.Regexp(`^[\w.%\[\]-]+=`)
 
-// placeholderStart matches the start of a placeholder in any percent-encoding.
-var placeholderStart = sync.OnceValue(func() *regexp.Regexp { return echoPattern("{{secret") })
-
-// asterisks matches the mask of a secret, or the empty braces that stand for one, in any percent-encoding.
-var asterisks = lazy.Regexp(`(?i)(\*|%(25)*2A){6}|(\{|%(25)*7B)(\}|%(25)*7D)`)
-
 type (
-	untrustedKey struct{}
+	untrustedKey struct{} // its value lists the keys that may have a placeholder
 	maskedKey    struct{}
 )
 
@@ -33,11 +26,10 @@ type (
 // only in parameters that FetchSecret.Params names, and in headers other than Basic credentials to its Origins.
 // A key with a mask restricts only the links in which that would become a secret.
 func WithKey(ctx context.Context, key string) context.Context {
-	isWritten := strings.ContainsAny(key, "{%") && placeholderStart().MatchString(strings.Join(strings.Fields(strings.ToLower(key)), ""))
-	if isWritten || placeholder.OccursEscaped([]byte(key)) {
-		return context.WithValue(ctx, untrustedKey{}, true)
+	if placeholder.InKey(key, nil) {
+		ctx = context.WithValue(ctx, untrustedKey{}, append(slices.Clip(untrustedKeys(ctx)), key))
 	}
-	if strings.ContainsAny(key, "*{%") && asterisks().MatchString(key) {
+	if masking.CanBecomeMask(key) {
 		return context.WithValue(ctx, maskedKey{}, true)
 	}
 	return ctx
@@ -53,26 +45,32 @@ func withoutKey(ctx context.Context) context.Context {
 	return ctx
 }
 
-func hasUntrustedKey(ctx context.Context) bool { return ctx.Value(untrustedKey{}) != nil }
+func untrustedKeys(ctx context.Context) []string {
+	keys, _ := ctx.Value(untrustedKey{}).([]string)
+	return keys
+}
 
 // maxPlaceholders bounds how much substitution can enlarge a request.
 const maxPlaceholders = 32
 
 // expansion substitutes secrets in the parameters of one request.
 type expansion struct {
-	fetcher      *Fetcher
-	hop          *hop
-	untrustedKey bool
-	maskedKey    bool
+	fetcher *Fetcher
+	hop     *hop
+	// Which of these the load's key has: the placeholder of a secret, the start of any placeholder, and a mask.
+	keyNamesSecret, keyHasPlaceholder, keyHasMask bool
 
 	count int // substitutions so far
-	mask  secretMask
+	sent  sentSecrets
 }
 
 // expandParams substitutes secrets in the query and form body of a guest's request, and returns them.
 // A redirect's URL gets only those that were masked in it: an origin must not be able to ask for a secret.
-func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ secretMask, err error) {
-	e := expansion{fetcher: b.f, hop: h, untrustedKey: hasUntrustedKey(ctx), maskedKey: ctx.Value(maskedKey{}) != nil}
+func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ sentSecrets, err error) {
+	e := expansion{
+		fetcher: b.f, hop: h,
+		keyNamesSecret: b.f.KeyHasPlaceholder(ctx), keyHasPlaceholder: untrustedKeys(ctx) != nil, keyHasMask: ctx.Value(maskedKey{}) != nil,
+	}
 	if h.path, err = b.echoes.restore(h.path, h, e.restored(url.PathEscape)); err != nil {
 		return nil, err
 	}
@@ -85,7 +83,7 @@ func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ secretMask, e
 		}
 	}
 	if !bytes.Contains(h.body, []byte("secret")) || !h.hasFormBody() {
-		return e.mask, nil
+		return e.sent, nil
 	}
 	inQuery := e.count
 	body, err := e.form(string(h.body))
@@ -93,21 +91,21 @@ func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ secretMask, e
 	if h.secretBody && h.leftOrigin {
 		return nil, &NetworkError{errSecretRedirected(h.origin)}
 	}
-	return e.mask, err
+	return e.sent, err
 }
 
 // restored returns the function for echoes.restore. The origin has chosen the place, so params matter only
 // if a reader could have written the mask.
 func (e *expansion) restored(escape func(string) string) func(secret, string) (string, error) {
 	return func(s secret, label string) (string, error) {
-		if (e.untrustedKey || e.maskedKey) && !slices.Contains(s.params, label) {
+		if (e.keyHasPlaceholder || e.keyHasMask) && !slices.Contains(s.params, label) {
 			return "", &deniedError{
 				what:    "secret " + s.name + " in a link while loading a key that contains a secret's mask",
 				setting: "loader.secrets." + s.name + ".params",
 			}
 		}
-		e.mask = e.mask.with(s)
-		return escape(s.core()), s.checkOrigin(e.hop.origin)
+		e.sent = append(e.sent, s.sentIn(masking.Field{Name: label, Value: s.value}))
+		return escape(s.value), s.checkOrigin(e.hop.origin)
 	}
 }
 
@@ -137,7 +135,7 @@ func (e *expansion) form(form string) (string, error) {
 				return "", err
 			}
 			// Encoding the whole value keeps adjacent text, such as a stray %, from
-			// turning the secret into something that secretMask would miss.
+			// turning the secret into something that masking would miss.
 			if e.count > before {
 				pair = name + "=" + queryEscape(expanded)
 			}
@@ -150,45 +148,55 @@ func (e *expansion) form(form string) (string, error) {
 
 func (e *expansion) value(param, value string) (string, error) {
 	var out strings.Builder
+	var secrets []secret
 	for {
 		before, rest, _ := strings.Cut(value, "{{secret:")
 		name, after, found := strings.Cut(rest, "}}")
 		if !found {
-			return out.String() + value, nil
+			break
 		}
-		text, err := e.replacement(param, name)
-		if err != nil {
+		s, isSent, err := e.secretIn(param, name)
+		switch {
+		case err != nil:
 			return "", err
+		case isSent:
+			out.WriteString(before + s.value)
+			secrets = append(secrets, s)
+		default:
+			out.WriteString(before + placeholder.For(name))
 		}
-		out.WriteString(before + text)
 		value = after
 	}
+	out.WriteString(value)
+	for _, s := range secrets {
+		e.sent = append(e.sent, s.sentIn(masking.Field{Name: param, Value: out.String()}))
+	}
+	return out.String(), nil
 }
 
-// replacement returns the secret, or its placeholder if that is ordinary text in param.
-func (e *expansion) replacement(param, name string) (string, error) {
+// secretIn returns the secret for a placeholder, unless that is ordinary text in param.
+func (e *expansion) secretIn(param, name string) (_ secret, isSent bool, err error) {
 	s, exists := e.fetcher.secrets[name]
 	switch {
 	case e.count == maxPlaceholders:
-		return "", fmt.Errorf("fetch %s: %w: more than %d secret placeholders in parameters", e.hop.origin, ErrBadRequest, maxPlaceholders)
+		return s, false, fmt.Errorf("fetch %s: %w: more than %d secret placeholders in parameters", e.hop.origin, ErrBadRequest, maxPlaceholders)
 	case param != "*" && slices.Contains(s.params, param):
 		// The configuration names the parameter, so the key does not matter.
-	case s.params != nil && !slices.Contains(s.params, "*"), e.untrustedKey && !exists:
-		return placeholder.For(name), nil
-	case e.untrustedKey:
-		return "", &deniedError{what: "secret " + name + " in a parameter while loading a key that contains a secret placeholder",
+	case s.params != nil && !slices.Contains(s.params, "*"), e.keyHasPlaceholder && !exists:
+		return s, false, nil
+	case e.keyNamesSecret:
+		return s, false, &deniedError{what: "secret " + name + " in a parameter while loading a key that contains a secret placeholder",
 			setting: "loader.secrets." + name + ".params"}
 	}
 	if _, err := e.fetcher.secretFor(e.hop, name); err != nil {
-		return "", err
+		return s, false, err
 	}
 	if s.tokens != nil {
-		return "", fmt.Errorf("fetch %s: %w: secret %s is an OAuth token, which can be sent only in a header", e.hop.origin, ErrBadRequest, name)
+		return s, false, fmt.Errorf("fetch %s: %w: secret %s is an OAuth token, which can be sent only in a header", e.hop.origin, ErrBadRequest, name)
 	}
-	e.fetcher.use(e.hop, s, "", param)
+	e.hop.use(s, "", param)
 	e.count++
-	e.mask = e.mask.with(s)
-	return s.value, nil
+	return s, true, nil
 }
 
 // unescape treats text with an invalid escape as not encoded.

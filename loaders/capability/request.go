@@ -111,7 +111,7 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 	if b.f.pool == nil {
 		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
 	}
-	h, mask, err := b.prepare(ctx, r)
+	h, inParams, err := b.prepare(ctx, r)
 	if err != nil {
 		return FetchResponse{}, err
 	}
@@ -119,7 +119,7 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		if err := b.takeRequest(); err != nil {
 			return FetchResponse{}, err
 		}
-		resp, next, err := b.send(ctx, h, r.Redirect, mask)
+		resp, next, err := b.send(ctx, h, r.Redirect, inParams)
 		if err != nil {
 			return FetchResponse{}, err
 		}
@@ -148,7 +148,7 @@ func (b *FetchBudget) finish(ctx context.Context, h *hop, resp FetchResponse) (F
 
 // prepare handles one request of a load at a time. Parsing cannot be canceled, so
 // many large requests at once would occupy every core beyond the load's deadline.
-func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secretMask, error) {
+func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, sentSecrets, error) {
 	b.preparing.Lock()
 	defer b.preparing.Unlock()
 	if err := ctx.Err(); err != nil {
@@ -158,16 +158,16 @@ func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, secret
 	if err != nil {
 		return nil, nil, err
 	}
-	mask, err := b.expandParams(ctx, h)
+	inParams, err := b.expandParams(ctx, h)
 	if err != nil {
 		return nil, nil, err
 	}
-	return h, mask, b.echoes.note(mask)
+	return h, inParams, b.echoes.note(inParams)
 }
 
 // send fills in the secrets of one hop's headers, and makes the round trip. After a 401, it does that once more
-// if there is a new OAuth token. mask has the secrets in the request's parameters.
-func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secretMask) (FetchResponse, *hop, error) {
+// if there is a new OAuth token.
+func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, inParams sentSecrets) (FetchResponse, *hop, error) {
 	for attempt := 1; ; attempt++ {
 		header, sent, err := b.f.expand(ctx, h)
 		if err != nil {
@@ -176,14 +176,14 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secr
 		if err := b.admit(ctx, h.uses); err != nil {
 			return FetchResponse{}, nil, err
 		}
-		if err := b.echoes.note(sent.hidden()); err != nil {
+		if err := b.echoes.note(sent); err != nil {
 			return FetchResponse{}, nil, err
 		}
-		if len(b.echoes.mask()) > 0 {
+		if b.echoes.mask() != nil {
 			delete(header, "Grpc-Accept-Encoding") // a secret could not be recognized in a compressed message
 		}
 		b.f.warnUnexpanded(ctx, h, header)
-		resp, next, err := b.roundTrip(ctx, h, header, mode, mask)
+		resp, next, err := b.roundTrip(ctx, h, header, mode, inParams)
 		if !isUnauthenticated(resp.Status, resp.Trailer) || attempt > 1 || !sent.replaceTokens(ctx) {
 			return resp, next, err
 		}
@@ -191,7 +191,7 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, mask secr
 }
 
 // roundTrip sends one hop and answers either a response or the hop to follow.
-func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header, mode Redirect, mask secretMask) (_ FetchResponse, _ *hop, err error) {
+func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header, mode Redirect, inParams sentSecrets) (_ FetchResponse, _ *hop, err error) {
 	proxied := b.f.pool.proxy.handles(h.origin)
 	if proxied && h.needsH2C() {
 		return FetchResponse{}, nil, fmt.Errorf("fetch %s: %w: gRPC without TLS does not work through an egress proxy; use https", h.origin, ErrBadRequest)
@@ -202,7 +202,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 	defer func() {
 		sent.End(ctx, status, transferError(status, err))
 		b.noteError(err) // it may quote a malformed response
-		err = b.echoes.mask().error(err)
+		err = b.echoes.maskError(err)
 		ended(status, err)
 	}()
 	countRequest(ctx, h.origin)
@@ -223,8 +223,8 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 			return FetchResponse{}, nil, fetchError(h.origin, errRedirect)
 		}
 		b.noteText(location) // it becomes the response's URL
-		next, err := b.f.nextHop(h, resp.StatusCode, location, mask)
-		if err == nil && next.origin != h.origin && b.echoes.mask().leaksTo(next.origin, location) {
+		next, err := b.f.nextHop(h, resp.StatusCode, location, inParams)
+		if err == nil && next.origin != h.origin && b.echoes.leaksTo(next.origin, location) {
 			return FetchResponse{}, nil, fetchError(h.origin, errSecretRedirected(next.origin))
 		}
 		return FetchResponse{}, next, err

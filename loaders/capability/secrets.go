@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
-	"sync"
-	"time"
 
 	"github.com/cocache/cocache/internal/secret/placeholder"
+	"github.com/cocache/cocache/loaders/internal/masking"
 )
 
 // maxCredentials bounds Basic credentials with a secret, in bytes of Base64.
@@ -25,12 +23,17 @@ type secret struct {
 	only        origins // nil: every allowed one
 	exposed     bool
 	tokens      *tokenSource // nil unless it is an OAuth secret
-	expires     time.Time    // of a token
-
-	echo      func() func(string) string // see echoReplacer
-	forms     func() []bodyForm
-	encodings func() []bodyForm
+	mask        string
+	searched    *masking.Secret // the value
 }
+
+// sentSecret is a secret in a request.
+type sentSecret struct {
+	secret
+	rule masking.Rule // its Secret is nil if responses are not masked
+}
+
+type sentSecrets []sentSecret
 
 func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
 	out := make(map[string]secret, len(in))
@@ -39,7 +42,10 @@ func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read loader.secrets.%s.origins: %w", name, err)
 		}
-		out[name] = secret{name: name, only: only, params: s.Params, exposed: s.Exposed}.withValue(s.Value)
+		if !slices.Contains([]string{"", MaskAuto, MaskEverywhere, MaskOff}, s.Mask) {
+			return nil, fmt.Errorf("read loader.secrets.%s.mask: %q is not auto, everywhere or off", name, s.Mask)
+		}
+		out[name] = secret{name: name, only: only, params: s.Params, exposed: s.Exposed, mask: s.Mask}.withValue(s.Value)
 	}
 	return out, nil
 }
@@ -47,16 +53,56 @@ func parseSecrets(in map[string]FetchSecret) (map[string]secret, error) {
 // withValue returns a secret that has the name and the restrictions of s.
 func (s secret) withValue(value string) secret {
 	s.value = value
-	s.echo = sync.OnceValue(func() func(string) string { return echoReplacer(s.core(), placeholder.For(s.name)) })
-	s.forms = sync.OnceValue(func() []bodyForm { return bodyForms(s.core()) })
-	s.encodings = sync.OnceValue(func() []bodyForm { return encodedForms(s.core()) })
+	s.searched = masking.NewSecret(s.name, value)
 	return s
 }
 
-func (s secret) equals(other secret) bool { return other.name == s.name && other.value == s.value }
+// sentIn decides how responses are masked after a request has had the secret in a field.
+func (s secret) sentIn(field masking.Field) sentSecret {
+	sent := sentSecret{secret: s}
+	switch {
+	case s.mask == MaskEverywhere, s.tokens != nil && s.mask != MaskOff:
+		sent.rule = masking.Rule{Secret: s.searched, Everywhere: true}
+	case s.mask == MaskOff, s.exposed && field.IsHeader:
+	default:
+		sent.rule = masking.Sent(s.searched, field)
+		sent.rule.OnlyHeaders = s.exposed // an origin repeats parameters in Location and Link
+	}
+	return sent
+}
 
-// core is the value without the surrounding white space, which an origin does not get in a header.
-func (s secret) core() string { return strings.TrimSpace(s.value) }
+// sentAsBasic is sentIn for the secrets of Basic credentials, which it adds in the form in which they are sent.
+// The first of several secrets is the user's name. A single one is a password or an API key, wherever it stands.
+func sentAsBasic(secrets []secret, credentials string) (sent sentSecrets) {
+	asPassword := masking.Field{Name: "Authorization", IsHeader: true}
+	for i, s := range secrets {
+		if isUser := i == 0 && len(secrets) > 1; isUser {
+			sent = append(sent, s.sentIn(masking.Field{IsHeader: true}))
+		} else {
+			sent = append(sent, s.sentIn(asPassword))
+		}
+	}
+	encoded := secrets[len(secrets)-1].withValue(credentials)
+	encoded.exposed = false
+	encoded.tokens = nil
+	return append(sent, encoded.sentIn(asPassword))
+}
+
+func (sent sentSecrets) rules() (rules []masking.Rule) {
+	for _, s := range sent {
+		if s.rule.Secret != nil {
+			rules = append(rules, s.rule)
+		}
+	}
+	return rules
+}
+
+// occurIn reports whether a URL has one of the secrets. A short one counts only where it would be masked.
+func (sent sentSecrets) occurIn(location string) bool {
+	return slices.ContainsFunc(masking.NewSet(sent.rules()...).Find(location), func(m masking.Match) bool {
+		return m.IsMasked || len(m.Secret.Value) >= masking.MinCredentialLength
+	})
+}
 
 // secretFor is a secret if the hop's origin may have it.
 func (f *Fetcher) secretFor(h *hop, name string) (secret, error) {
@@ -81,12 +127,12 @@ func (s secret) checkOrigin(o origin) error {
 }
 
 // expand returns the header to send, with its secrets filled in, and those secrets.
-func (f *Fetcher) expand(ctx context.Context, h *hop) (_ http.Header, sent secretMask, err error) {
+func (f *Fetcher) expand(ctx context.Context, h *hop) (_ http.Header, sent sentSecrets, err error) {
 	out := make(http.Header, len(h.header)+1)
 	count := 0
 	for name, values := range h.header {
 		for _, v := range values {
-			var last secret
+			var secrets []secret
 			filled, credentials := placeholder.Fill(v, func(secretName string) string {
 				if count++; count > maxPlaceholders && err == nil {
 					err = fmt.Errorf("fetch %s: %w: more than %d secret placeholders in headers", h.origin, ErrBadRequest, maxPlaceholders)
@@ -94,22 +140,25 @@ func (f *Fetcher) expand(ctx context.Context, h *hop) (_ http.Header, sent secre
 				if err != nil {
 					return ""
 				}
-				last, err = f.headerSecret(ctx, h, secretName)
-				f.use(h, last, name, "")
-				sent = sent.with(last)
-				return last.value
+				var s secret
+				s, err = f.headerSecret(ctx, h, secretName)
+				h.use(s, name, "")
+				secrets = append(secrets, s)
+				return s.value
 			})
 			switch {
 			case err != nil:
 				return nil, nil, err
 			case len(credentials) > maxCredentials:
 				return nil, nil, fmt.Errorf("fetch %s: %w: Basic credentials with a secret may have at most %d bytes", h.origin, ErrBadRequest, maxCredentials)
-			case credentials != "" && hasUntrustedKey(ctx):
-				return nil, nil, &deniedError{what: "secret " + last.name + " in Basic credentials while loading a key that contains a secret placeholder"}
+			case credentials != "" && f.KeyHasPlaceholder(ctx):
+				return nil, nil, &deniedError{what: "secret " + secrets[0].name + " in Basic credentials while loading a key that contains a secret placeholder"}
 			case credentials != "":
-				encoded := last.withValue(credentials) // an origin that repeats the header reveals them in this form
-				encoded.exposed, encoded.tokens = false, nil
-				sent = sent.with(encoded)
+				sent = append(sent, sentAsBasic(secrets, credentials)...)
+			default:
+				for _, s := range secrets {
+					sent = append(sent, s.sentIn(masking.Field{Name: name, Value: filled, IsHeader: true}))
+				}
 			}
 			out[name] = append(out[name], filled)
 		}

@@ -19,7 +19,7 @@ var namespaceFields = allow(`
 	loader.deployable loader.settings.* loader.allow.namespaces
 	loader.origin loader.js.inline loader.js.state loader.js.isolation
 	loader.wasm.abi loader.wasm.entry loader.wasm.isolation loader.wasm.max-fuel
-	loader.secrets.*.expose loader.secrets.*.origins loader.secrets.*.params
+	loader.secrets.*.expose loader.secrets.*.mask loader.secrets.*.origins loader.secrets.*.params
 	loader.secrets.*.oauth.token-url loader.secrets.*.oauth.client-id loader.secrets.*.oauth.client-secret
 	loader.secrets.*.oauth.scopes loader.secrets.*.oauth.params.* loader.fetch.tls.ca loader.fetch.tls.cert loader.fetch.tls.key
 	loader.limits.timeout loader.limits.max-memory loader.limits.max-instances loader.limits.max-output-bytes

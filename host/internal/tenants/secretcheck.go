@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/secret/placeholder"
+	"github.com/cocache/cocache/loaders/capability"
 )
 
 // trySecret refuses a value with which a loader would fail.
@@ -58,15 +59,16 @@ func unsendable(namespaces []config.Namespace, name, value string) string {
 		}
 		old, sends := ns.Loader.Secrets[name]
 		isHTTP := ns.Loader.Engine == config.HTTP
+		isTooShort := isHTTP && isShort(value) && old.Mask != capability.MaskOff
 		switch {
-		case isHTTP && old.OAuth == nil && isShort(value) && isInHeader(ns.Loader, name):
-			return fmt.Sprintf("it has fewer than %d bytes, so namespace %s could not send it in loader.http.headers; use a longer one",
+		case isTooShort && old.OAuth == nil && isInHeader(ns.Loader, name):
+			return fmt.Sprintf("it has fewer than %d bytes, so namespace %s could not send it in loader.http.headers; use a longer one, or set its mask to off",
 				plan.MinOriginSecret, ns.Name)
 		case !sends, old.OAuth != nil, slices.Contains(ns.Loader.FetchTLS.Secrets.Names(), name):
 		case (isHTTP || !exposed) && hasControl(value) && !hasControl(old.Value):
 			return "it has a line break or another control character, so loaders could no longer send it; " +
 				"store a single line, or delete the secret first"
-		case isHTTP && isShort(value) && !isShort(old.Value):
+		case isTooShort && !isShort(old.Value):
 			return fmt.Sprintf("it has fewer than %d bytes, so namespace %s could no longer send it", plan.MinOriginSecret, ns.Name)
 		}
 	}

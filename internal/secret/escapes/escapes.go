@@ -5,7 +5,7 @@ package escapes
 import (
 	"bytes"
 	"html"
-	"slices"
+	"sort"
 	"strconv"
 	"strings"
 )
@@ -13,93 +13,64 @@ import (
 const (
 	// Layers is how often text may have been escaped, as a URL in HTML in JSON is.
 	Layers = 3
-	// MaxLength bounds an escape in a stream, in bytes.
+	// MaxLength is the most that encoders write for one byte, with all layers.
 	MaxLength = 16
 )
 
 // Remove returns text without any of its layers of escapes. That may be text itself.
 func Remove(text []byte) []byte {
 	for range Layers {
-		var out []byte
-		copied := 0
-		for at := next(text, 0); at < len(text); {
-			decoded, size := parse(text[at:])
-			if size > 0 {
-				out = append(append(out, text[copied:at]...), decoded...)
-				copied = at + size
-			}
-			at = next(text, at+max(size, 1))
-		}
-		if copied == 0 {
+		decoded := decode(text, nil)
+		if decoded == nil {
 			break
 		}
-		text = append(out, text[copied:]...)
+		text = decoded
 	}
 	return text
 }
 
-// Layer removes one layer of escapes from a stream. The zero value is ready for use.
-type Layer struct {
-	undecided []byte // the start of what may be an escape
-	out       []byte
-	read      int64 // the bytes before undecided
-	written   int64
-	shifts    []shift
+// Decode removes one layer of escapes. Both results are nil if text has none.
+func Decode(text []byte) (decoded []byte, offsets Offsets) {
+	decoded = decode(text, &offsets)
+	return decoded, offsets
 }
 
-// shift is the end of an escape, in the output and in the input.
-type shift struct{ out, in int64 }
-
-// Decode returns the output for the stream's next bytes. It is valid until the next call, and may be part of p.
-// Source will be asked only about it, and about the window bytes before it.
-func (l *Layer) Decode(p []byte, isLast bool, window int) []byte {
-	l.shifts = l.shifts[max(l.shiftsUpTo(l.written-int64(window))-1, 0):]
-	if len(l.undecided) > 0 {
-		p = append(l.undecided, p...)
-	}
-	out, copied, end := l.out[:0], 0, len(p)
-	for at := next(p, 0); at < len(p); {
-		if !isLast && isUnfinished(p[at:]) {
-			end = at
-			break
-		}
-		decoded, size := parse(p[at:min(at+MaxLength, len(p))])
+// decode fills offsets unless that is nil, because they can take more memory than the text.
+func decode(text []byte, offsets *Offsets) (out []byte) {
+	copied := 0
+	for at := next(text, 0); at < len(text); {
+		decoded, size := parse(text[at:])
 		if size > 0 {
-			out = append(append(out, p[copied:at]...), decoded...)
+			if out == nil {
+				out = make([]byte, 0, len(text))
+			}
+			out = append(append(out, text[copied:at]...), decoded...)
 			copied = at + size
-			l.shifts = append(l.shifts, shift{l.written + int64(len(out)), l.read + int64(copied)})
+			if offsets != nil {
+				*offsets = append(*offsets, escapeEnd{out: len(out), in: copied})
+			}
 		}
-		at = next(p, at+max(size, 1))
+		at = next(text, at+max(size, 1))
 	}
-	l.undecided = bytes.Clone(p[end:])
-	if copied == 0 {
-		out = p[:end]
-	} else {
-		out = append(out, p[copied:end]...)
-		l.out = out
+	if out == nil {
+		return nil
 	}
-	l.read += int64(end)
-	l.written += int64(len(out))
-	return out
+	return append(out, text[copied:]...)
 }
+
+// Offsets relates the result of Decode to its input.
+type Offsets []escapeEnd
+
+// escapeEnd is the end of an escape, in the output and in the input.
+type escapeEnd struct{ out, in int }
 
 // Source returns the offset in the input for one in the output.
-func (l *Layer) Source(offset int64) int64 {
-	n := l.shiftsUpTo(offset)
+func (o Offsets) Source(offset int) int {
+	n := sort.Search(len(o), func(i int) bool { return o[i].out > offset })
 	if n == 0 {
 		return offset
 	}
-	return l.shifts[n-1].in + offset - l.shifts[n-1].out
-}
-
-func (l *Layer) shiftsUpTo(offset int64) int {
-	n, _ := slices.BinarySearchFunc(l.shifts, offset, func(s shift, offset int64) int {
-		if s.out <= offset {
-			return -1
-		}
-		return 1
-	})
-	return n
+	return o[n-1].in + offset - o[n-1].out
 }
 
 // IsNeverEscaped reports whether c is a letter or a digit of ASCII, which encoders leave alone.
@@ -111,15 +82,6 @@ func next(text []byte, at int) int {
 		at++
 	}
 	return at
-}
-
-// isUnfinished reports whether more text could change the result of parse.
-func isUnfinished(text []byte) bool {
-	if len(text) >= MaxLength || slices.ContainsFunc(text[1:], func(c byte) bool { return c != '#' && !IsNeverEscaped(c) }) {
-		return false
-	}
-	_, size := parse(text)
-	return size == 0 || text[0] == '&'
 }
 
 // parse decodes the escape that text starts with. The size is 0 if there is none.

@@ -20,7 +20,7 @@ var (
 	plain = regexp.MustCompile(`\{\{secret:([^{}]*)\}\}`)
 	// OAuth clients encode their credentials as form values before they apply Base64 (RFC 6749, section 2.3.1).
 	inCredentials = regexp.MustCompile(plain.String() + `|` + encodedStart + `([\w.-]*)%7D%7D`)
-	base64Starts  = slices.Concat(Base64Forms(start), Base64Forms(encodedStart))
+	base64Starts  = slices.Concat(base64Forms(start), base64Forms(encodedStart))
 )
 
 // For returns the placeholder of a secret.
@@ -94,8 +94,8 @@ func OccursInBase64(text string) bool {
 	return slices.ContainsFunc(base64Starts, func(form string) bool { return strings.Contains(text, form) })
 }
 
-// Base64Forms returns the characters that depend only on text, for each of its three possible offsets in a group.
-func Base64Forms(text string) (forms []string) {
+// base64Forms returns the characters that depend only on text, for each of its three possible offsets in a group.
+func base64Forms(text string) (forms []string) {
 	for offset := range 3 {
 		encoded := base64.RawStdEncoding.EncodeToString(append(make([]byte, offset), text...))
 		forms = append(forms, encoded[(8*offset+5)/6:8*(offset+len(text))/6])

@@ -37,7 +37,7 @@ func testEchoes(t *testing.T, start starter, module string) {
 	for _, engine := range []string{"js", "wasm"} {
 		shop.expect(t, engine, "first", http.StatusOK, "/second?api_key="+strings.Repeat("*", 22)+" Basic "+strings.Repeat("*", 28))
 		shop.awaitLog(t, engine, "a response repeats secret k")
-		shop.expect(t, engine, "cursor", http.StatusBadGateway, "output contains secret k")
+		shop.expect(t, engine, "cursor", http.StatusOK, base64.RawURLEncoding.EncodeToString([]byte("page=2&key="+key)))
 	}
 }
 

@@ -67,7 +67,7 @@ limits:
     unit: bytes
     scope: header
     beyond: The request fails.
-  - name: Different secrets and Basic credentials that are sent
+  - name: Different secrets, Basic credentials and fields with a secret
     constant: loaders/capability.maxMasked
     scope: call
     beyond: The request fails.
@@ -76,7 +76,7 @@ limits:
     scope: request
     beyond: The request fails.
   - name: Different places of masked secrets that a link can be followed from
-    constant: loaders/capability.maxEchoes
+    constant: loaders/internal/masking.maxPlaces
     scope: call
     beyond: Further links are sent with their masks.
   - name: Masked secrets in one body that a link can be followed from
