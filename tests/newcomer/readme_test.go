@@ -49,7 +49,7 @@ func followReadme(t *testing.T, bin string, example *exampleProject) {
 
 	// The remaining blocks run in a second terminal, outside the checkout, so the example API is built beforehand.
 	example.buildAPI(t)
-	follow(t, strings.Replace(page, "go run ./examples/api ", "example-api ", 1), t.TempDir(), bin)
+	follow(t, stepsOf(t, strings.Replace(page, "go run ./examples/api ", "example-api ", 1)), strict{}, t.TempDir(), bin)
 
 	_, excerpt, _ := strings.Cut(readme(t), "# config.yaml\n")
 	excerpt, _, _ = strings.Cut(excerpt, "```")

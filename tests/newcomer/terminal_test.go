@@ -56,6 +56,7 @@ start_server() {
 type step struct {
 	script     string
 	want       string // the output that the page shows
+	wantLine   int    // the line of the page on which want starts
 	eventually bool   // repeat the commands until they print that
 }
 
@@ -69,6 +70,7 @@ func stepsOf(t *testing.T, page string) (steps []step) {
 			steps = append(steps, step{script: body, eventually: strings.HasSuffix(page[:at[0]], eventuallyMarker+"\n")})
 		case language == "text" && len(steps) > 0:
 			steps[len(steps)-1].want = body
+			steps[len(steps)-1].wantLine = 1 + strings.Count(page[:at[4]], "\n")
 		case name != nil:
 			script := fmt.Sprintf("mkdir -p %s\ncat > %s <<'END-OF-FILE'\n%sEND-OF-FILE\n", filepath.Dir(name[1]), name[1], body)
 			steps = append(steps, step{script: script})
@@ -79,17 +81,33 @@ func stepsOf(t *testing.T, page string) (steps []step) {
 	return steps
 }
 
-// follow runs the blocks of a page in one shell, and checks the output that the page shows.
-func follow(t *testing.T, page, dir, bin string, env ...string) {
+// judge decides about the lines of a page that the real output lacks. [released.File] is one.
+type judge interface {
+	Excuses(line int, output string) bool
+	Differs(t testing.TB, line int, failure, output string)
+}
+
+// strict is the judge of today's pages.
+type strict struct{}
+
+func (strict) Excuses(int, string) bool                       { return false }
+func (strict) Differs(t testing.TB, _ int, failure, _ string) { t.Fatal(failure) }
+
+// follow runs the steps of a page in one shell, and checks the output that the page shows.
+func follow(t *testing.T, steps []step, j judge, dir, bin string, env ...string) {
 	shell := openTerminal(t, dir, bin, env)
 	checked := false
-	for _, s := range stepsOf(t, page) {
+	for _, s := range steps {
 		output := shell.run(s)
-		for began := time.Now(); s.eventually && missingFrom(output, s.want) != "" && time.Since(began) < eventuallyLimit; {
+		isAwaited := func(i int) bool { return !j.Excuses(s.wantLine+i, output) }
+		deadline := time.Now().Add(eventuallyLimit)
+		for s.eventually && slices.ContainsFunc(missingFrom(output, s.want), isAwaited) && time.Now().Before(deadline) {
 			time.Sleep(100 * time.Millisecond)
 			output = shell.run(s)
 		}
-		wantOutput(t, output, s.want)
+		for _, i := range missingFrom(output, s.want) {
+			j.Differs(t, s.wantLine+i, describeMissing(output, s.want, i), output)
+		}
 		checked = checked || s.want != ""
 	}
 	if !checked {
@@ -165,27 +183,31 @@ func (s *terminal) showLogs() {
 	}
 }
 
-// missingFrom returns the first line of want that output lacks, or "". The lines of want must appear in
+// missingFrom returns the indexes of the lines of want that output lacks. The lines of want must appear in
 // order, and an ellipsis matches any text. A number at the end of a line must be complete.
-func missingFrom(output, want string) string {
-	for line := range strings.Lines(want) {
-		line = strings.TrimSuffix(line, "\n")
+func missingFrom(output, want string) (missing []int) {
+	for i, line := range strings.Split(want, "\n") {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(line), "…", "(?s:.*?)")
 		if strings.TrimRight(line, "0123456789") != line {
 			pattern += `\b`
 		}
 		at := regexp.MustCompile(pattern).FindStringIndex(output)
 		if at == nil {
-			return line
+			missing = append(missing, i)
+			continue
 		}
 		output = output[at[1]:]
 	}
-	return ""
+	return missing
+}
+
+func describeMissing(output, want string, index int) string {
+	return fmt.Sprintf("the page shows %q, but the output is:\n%s", strings.Split(want, "\n")[index], output)
 }
 
 func wantOutput(t *testing.T, output, want string) {
 	t.Helper()
-	if part := missingFrom(output, want); part != "" {
-		t.Fatalf("the page shows %q, but the output is:\n%s", part, output)
+	if missing := missingFrom(output, want); len(missing) > 0 {
+		t.Fatal(describeMissing(output, want, missing[0]))
 	}
 }

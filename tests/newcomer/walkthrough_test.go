@@ -36,7 +36,7 @@ func TestWalkthroughs(t *testing.T) {
 	bin := t.TempDir()
 	servicetest.Shell{Dir: root, Env: []string{"GOBIN=" + bin}}.Run(t, "bash", "-c", readmeCommand(t, readme(t), "go install "))
 
-	example := &exampleProject{dir: t.TempDir(), bin: bin}
+	example := &exampleProject{source: root, binary: bin + "/cocache-run", dir: t.TempDir(), bin: bin}
 
 	t.Run("README", func(t *testing.T) {
 		t.Parallel()
@@ -44,8 +44,8 @@ func TestWalkthroughs(t *testing.T) {
 	})
 	for _, name := range pages(t) {
 		page := servicetest.ReadFile(t, root+"/docs/"+name)
-		marker := testedMarker.FindStringSubmatchIndex(page)
-		if marker == nil {
+		g, isTested := guideOf(page)
+		if !isTested {
 			if strings.Contains(page, untestedMarker) {
 				t.Errorf("%s has no valid marker before its tested commands", name)
 			}
@@ -53,12 +53,31 @@ func TestWalkthroughs(t *testing.T) {
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
 			t.Parallel()
-			dir, free := t.TempDir(), freePorts(t)
-			setup, env := prepare(t, dir, example, strings.Fields(page[marker[2]:marker[3]]))
-			tested, _, _ := strings.Cut(page[marker[1]:], untestedMarker)
-			follow(t, free(setup+tested), dir, bin, env...)
+			g.follow(t, strict{}, bin, example)
 		})
 	}
+}
+
+// guide is the tested part of a page.
+type guide struct {
+	needs  []string
+	tested string // after as many empty lines as precede it in the page
+}
+
+func guideOf(page string) (g guide, isTested bool) {
+	marker := testedMarker.FindStringSubmatchIndex(page)
+	if marker == nil {
+		return guide{}, false
+	}
+	tested, _, _ := strings.Cut(page[marker[1]:], untestedMarker)
+	padding := strings.Repeat("\n", strings.Count(page[:marker[1]], "\n"))
+	return guide{strings.Fields(page[marker[2]:marker[3]]), padding + tested}, true
+}
+
+func (g guide) follow(t *testing.T, j judge, bin string, example *exampleProject) {
+	dir, free := t.TempDir(), freePorts(t)
+	setup, env := prepare(t, dir, example, g.needs)
+	follow(t, append(stepsOf(t, free(setup)), stepsOf(t, free(g.tested))...), j, dir, bin, env...)
 }
 
 // prepare provides what a page needs. It returns the blocks that precede those of the page, and the
@@ -89,13 +108,14 @@ func prepare(t *testing.T, dir string, example *exampleProject, needs []string) 
 
 // exampleProject builds what the quick start leaves its reader with, once for all pages.
 type exampleProject struct {
-	dir, bin     string
-	api, project sync.Once
+	source, binary string // of the working tree, or of a release
+	dir, bin       string // for the project and the API
+	api, project   sync.Once
 }
 
 func (e *exampleProject) buildAPI(t *testing.T) {
 	e.api.Do(func() {
-		servicetest.Shell{Dir: root}.Run(t, "go", "build", "-buildvcs=false", "-o", e.bin+"/example-api", "./examples/api")
+		servicetest.Shell{Dir: e.source}.Run(t, "go", "build", "-buildvcs=false", "-o", e.bin+"/example-api", "./examples/api")
 	})
 }
 
@@ -103,7 +123,7 @@ func (e *exampleProject) copyProject(t *testing.T, to string) {
 	prereq.Rust(t)
 	shell := servicetest.Shell{Dir: e.dir, Env: []string{"CARGO_NET_OFFLINE=true"}}
 	e.project.Do(func() {
-		shell.Run(t, e.bin+"/cocache-run", "loader", "new", "users", "--template", "rust")
+		shell.Run(t, e.binary, "loader", "new", "users", "--template", "rust")
 		shell.Run(t, "sh", "users/build.sh")
 	})
 	shell.Run(t, "cp", "-Rp", "users/.", to) // with the files' times, so that cargo reuses the dependencies

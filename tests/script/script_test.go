@@ -85,8 +85,14 @@ func buildAndRun(m *testing.M) int {
 
 func TestScript(t *testing.T) {
 	servicetest.DependOnSources(t)
-	testscript.Run(t, testscript.Params{
-		Dir:                "testdata",
+	params := scriptParams(sources)
+	params.Dir = "testdata"
+	testscript.Run(t, params)
+}
+
+// scriptParams takes the examples from the source tree at root.
+func scriptParams(root string) testscript.Params {
+	return testscript.Params{
 		RequireUniqueNames: true,
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("PATH", binaries+string(os.PathListSeparator)+e.Getenv("PATH"))
@@ -96,7 +102,7 @@ func TestScript(t *testing.T) {
 				return err
 			}
 			e.Setenv("HOME", home)
-			e.Setenv("EXAMPLES", filepath.Join(sources, "examples"))
+			e.Setenv("EXAMPLES", filepath.Join(root, "examples"))
 			e.Setenv("NS", "/v1/namespaces")
 			e.Values[stateKey{}] = &state{
 				t: e.T().(testing.TB), processes: map[string]*process{}, asked: map[string]*asked{},
@@ -114,7 +120,7 @@ func TestScript(t *testing.T) {
 			"origin": originCommand, "unhex": unhex, "wait-for": waitFor, "remember": remember,
 			"linux-only": func(ts *testscript.TestScript, _ bool, _ []string) { prereq.Linux(stateOf(ts).t) },
 		},
-	})
+	}
 }
 
 // state is what one script has running. Its commands run one at a time.

@@ -7,28 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/tests/support/released"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
-
-// testReleasedExamples validates the released configs and runs their loaders,
-// including a Wasm module that was compiled against the released ABI.
-func testReleasedExamples(t *testing.T, release released.Release, binary string) {
-	shell := servicetest.Shell{Dir: filepath.Join(release.Source(t), "examples")}
-	for _, name := range []string{"quickstart", "reference", "shop"} {
-		shell.Run(t, binary, "validate", "--offline", name+"/config.yaml")
-	}
-	for _, c := range []struct{ loader, key, want string }{
-		{"quickstart/countries.ts", "NZ", "New Zealand"},
-		{"quickstart/wasm/airports.wasm", "BER", "Berlin"},
-		{"shop/products.ts", "kettle", "K-1"},
-		{"shop/prices.js", "K-1", "2900"},
-	} {
-		if got := shell.Run(t, binary, "loader", "call", "--timeout", "20s", c.loader, c.key); !strings.Contains(got, c.want) {
-			t.Errorf("%s returned %s for %s, want a value with %q", c.loader, got, c.key, c.want)
-		}
-	}
-}
 
 var (
 	helpCommand  = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*(?: [a-z][a-z-]*)*)`)

@@ -37,7 +37,7 @@ func TestBinary(t *testing.T) {
 
 func testRelease(t *testing.T, release released.Release, current string, currentSurfaces *memo[surface]) {
 	old := release.Binary(t)
-	parallel(t, "examples", func(t *testing.T) { testReleasedExamples(t, release, current) })
+	parallel(t, "example configurations", func(t *testing.T) { testExampleConfigurations(t, release, current) })
 	parallel(t, "exit codes", func(t *testing.T) { testExitCodes(t, old) })
 	parallel(t, "prefixes", func(t *testing.T) { testFleetWithPrefixes(t, release, current) })
 

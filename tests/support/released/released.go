@@ -45,6 +45,9 @@ func First() Release { return All()[0] }
 // Last returns the newest release.
 func Last() Release { all := All(); return all[len(all)-1] }
 
+// LastTwo returns the newest release and the one before it.
+func LastTwo() []Release { all := All(); return []Release{all[len(all)-1], all[len(all)-2]} }
+
 // Version returns the release with a version such as "0.2.0". It panics if there is none.
 func Version(version string) Release {
 	for _, r := range All() {
