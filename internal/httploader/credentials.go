@@ -130,7 +130,7 @@ func maskCredentials(target string, listed []string) string {
 // WithoutCredentials returns a key for a log. It drops a query that has a credential.
 func (l *Loader) WithoutCredentials(key string) string {
 	url, _, _ := strings.Cut(key, " ") // of a variant
-	if r, ok := l.PlainRequest(url); ok && !r.IsAnonymous() {
+	if r, ok := l.PlainRequest(url); ok && r.credential != noCredential {
 		return pathOf(key) + "?(credentials)"
 	}
 	return key

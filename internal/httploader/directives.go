@@ -109,6 +109,9 @@ func (d *directives) set(name string, seconds time.Duration) {
 	}
 }
 
+// isPublic reports whether the origin has addressed the response to shared caches.
+func (d directives) isPublic() bool { return d.public || d.sMaxAge != absent }
+
 // allowsDefaultStale reports whether the namespace's grace periods may apply. s-maxage implies
 // proxy-revalidate (RFC 9111, section 5.2.2.10).
 func (d directives) allowsDefaultStale() bool {

@@ -20,7 +20,7 @@ const (
 	flagMustRevalidate uint16 = 1 << 3  // it must never be served stale
 	flagValidator      uint16 = 1 << 4  // it has an ETag or Last-Modified
 	flagStaleWindows   uint16 = 1 << 5  // it states stale-while-revalidate or stale-if-error
-	flagNoDefaultStale uint16 = 1 << 6  // it may be served stale only as it states
+	flagNoDefaultStale uint16 = 1 << 6  // it may be served stale only as it states; but see staleWindows
 	flagIdentified     uint16 = 1 << 8  // its selector covers all of identity.go, which that of release 0.3.0 does not
 	flagImmutable      uint16 = 1 << 10 // requests with credentials may use it
 	flagOneSpelling    uint16 = 1 << 11 // it is a marker for the spelling in its selector
@@ -59,7 +59,7 @@ func flagsOf(resp *Response, d directives) (flags uint16) {
 			flags |= flag
 		}
 	}
-	set(httpvalue.FlagPublic, d.public || d.sMaxAge != absent)
+	set(httpvalue.FlagPublic, d.isPublic())
 	set(flagImmutable, d.immutable && resp.StatusCode == http.StatusOK) // a refusal of visitors may have the same headers
 	set(flagMustRevalidate, d.mustRevalidate || d.noCache)
 	set(flagValidator, h["Etag"] != nil || h["Last-Modified"] != nil)
@@ -86,7 +86,7 @@ func (l *Loader) staleWindowsOf(e Entry) staleWindows {
 		return staleWindows{}
 	case e.Flags&flagStaleWindows != 0:
 		return l.staleWindows(responseDirectives(e.Header()), e.InitialAge-e.Lifetime)
-	case e.Flags&flagNoDefaultStale != 0:
+	case e.Flags&flagNoDefaultStale != 0 && (l.handler == nil || e.Flags&(flagMustRevalidate|flagBare) != 0):
 		return staleWindows{}
 	case e.Flags == 0 && l.handler != nil: // it has no lifetime of its own
 		return staleWindows{l.config.StaleWhileRevalidate, l.config.StaleIfError}

@@ -69,7 +69,7 @@ var (
 // NewFill returns a Fill for key, and the context with which to read the key. Call Finish after the read.
 // A request that may not fill must only look the key up.
 func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Context) {
-	if !MayFill(r) && r.loader.handler == nil { // even a lookup can cause a refresh
+	if !MayFill(r) { // even a lookup can cause a refresh
 		r = Plain(r)
 	}
 	r.Header() // a background load must not use the client's *http.Request

@@ -3,6 +3,7 @@ package httploader
 // This file decides whether a response may be shared, and for how long (RFC 9111, sections 3 and 4.2).
 
 import (
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -110,6 +111,22 @@ func personal(h http.Header, d directives) Reason {
 	return Cacheable
 }
 
+// withoutPublicCookies removes the cookies from a response of a script or a module that is marked for shared
+// caches. They are usually a load balancer's, and no reader would get them. It does not change h.
+func withoutPublicCookies(h http.Header) http.Header {
+	if h["Set-Cookie"] == nil && h["Set-Cookie2"] == nil {
+		return h
+	}
+	general := parseDirectives(h["Cache-Control"], false)
+	if general.private || !general.isPublic() && !responseDirectives(h).isPublic() {
+		return h
+	}
+	h = maps.Clone(h)
+	delete(h, "Set-Cookie")
+	delete(h, "Set-Cookie2")
+	return h
+}
+
 // isPersonal is for the response of a script or a module. The readers who wait for one call have the same
 // request, so they share a failure even with no-store.
 func isPersonal(status int, h http.Header) bool {
@@ -123,7 +140,7 @@ func isPersonal(status int, h http.Header) bool {
 func JudgeLoaded(status int, h http.Header, options *loader.Result) (flags uint16) {
 	switch {
 	case options.TTL != 0:
-	case isPersonal(status, h):
+	case isPersonal(status, withoutPublicCookies(h)):
 		options.NoStore = true
 		return httpvalue.FlagPersonal
 	case httpvalue.IsFailure(status):
@@ -169,8 +186,9 @@ func (l *Loader) staleWindows(d directives, overdue time.Duration) staleWindows 
 	if d.mustRevalidate || d.noCache {
 		return staleWindows{}
 	}
+	allowsDefaults := d.allowsDefaultStale() || l.handler != nil // a handler is part of the cache that s-maxage addresses
 	window := func(stated, configured time.Duration) time.Duration {
-		if stated == absent && d.allowsDefaultStale() && overdue < 0 { // the defaults never make a response cacheable
+		if stated == absent && allowsDefaults && overdue < 0 { // the defaults never make a response cacheable
 			stated = configured
 		}
 		return max(stated-max(overdue, 0), 0)

@@ -90,7 +90,7 @@ func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerRes
 		return nil, loader.Result{}, loader.Failf("response: %v", err)
 	}
 	parsed, _ := httpvalue.Parse(value)
-	header, now := http.Header(httpvalue.RestoreUnstored(parsed.Header())), time.Now()
+	header, now := withoutPublicCookies(httpvalue.RestoreUnstored(parsed.Header())), time.Now()
 	delete(header, nonceHeader)
 	RelativizeLocation(header, asked.Origin)
 	resp := &Response{Response: &http.Response{StatusCode: parsed.Status, Header: header, ContentLength: -1}, sent: now, received: now}
@@ -106,9 +106,13 @@ func (d *load) planOfHandler(resp *handlerResponse, options *loader.Result) stor
 		options.Tags = asSet(options.Tags)
 	}
 	meta := httpvalue.Meta{Status: resp.StatusCode, Received: resp.received, InitialAge: resp.initialAge, Flags: flagIdentified}
+	hasTTL := options.TTL != 0
+	if d.request.credential != noCredential { // it may be revoked, so only the script can say how long the URL works
+		plan = storagePlan{reason: ReasonCredentials}
+		hasTTL = hasTTL && !responseDirectives(resp.Header).private
+	}
 	switch {
-	case !MayFill(d.request):
-	case options.TTL != 0:
+	case hasTTL:
 		meta.Lifetime = resp.initialAge + namespaceLifetime
 		return storagePlan{meta: meta}
 	case plan.reason == Cacheable && plan.stated:
@@ -195,6 +199,7 @@ func (d *load) wrap(result loader.Result) (_ loader.Result, err error) {
 	if result.ContentType != "" {
 		resp.Header.Set("Content-Type", result.ContentType)
 	}
+	result.NoStore = result.NoStore || d.request.credential != noCredential && result.TTL == 0 // as in planOfHandler
 	result.Status, result.ContentType = loader.Value, httpvalue.ContentType
 	result.Value, err = d.encodeForSite(resp, meta)
 	return result, err

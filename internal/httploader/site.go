@@ -131,9 +131,6 @@ func (r *Request) setKey(l *Loader, key string) bool {
 		r.asked = strings.ReplaceAll(urlnorm.Sendable(key), " ", "%20")
 	}
 	r.urlForms = plainRoute.identify(r.asked)
-	if r.credential != noCredential {
-		r.audience = unkeyed
-	}
 	return isPlain || !isChangedByParsing(key)
 }
 

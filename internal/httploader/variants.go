@@ -75,7 +75,10 @@ func isRedirect(status int) bool { return status/100 == 3 && status != http.Stat
 
 // IsForOtherRequest reports whether e is a redirect, and r differs from its key. The Location may repeat the
 // URL that the origin got, or lead to the very spelling of r.
-func IsForOtherRequest(e Entry, r *Request) bool { return isRedirect(e.Status) && !IsNormal(r) }
+func IsForOtherRequest(e Entry, r *Request) bool {
+	isSelectedByURL := e.Flags&httpvalue.FlagOfHandler != 0 && r.credential != noCredential // see siteText
+	return isRedirect(e.Status) && !IsNormal(r) && !isSelectedByURL
+}
 
 // MayFill reports whether the origin's response to a request may become an entry. An origin often checks
 // access in one layer and sets Cache-Control in another, so public does not prove that a response is.

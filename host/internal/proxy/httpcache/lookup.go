@@ -116,10 +116,6 @@ func (m *match) passReason(r *httploader.Request) httploader.Reason {
 func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
 	m.key, m.who = httploader.FirstKey(r)
 	m.readOnly = !httploader.MayFill(r)
-	if m.readOnly && p.isHandler { // no visitor has this key
-		m.verdict = httploader.Pass
-		return nil
-	}
 	for mismatches := 0; ; {
 		switch err := p.read(ctx, r, want, m); {
 		case err != nil && httploader.HasFailedForOther(r, err):
