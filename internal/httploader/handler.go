@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unsafe"
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -25,7 +24,7 @@ const namespaceLifetime = httpfield.MaxSeconds * time.Second
 const handlerPassTTL = 10 * time.Second
 
 // NewHandler returns a Loader whose origin is the fetch handler of a script. Of c, only the stale windows,
-// MaxValueBytes, KeyOrigin and Warn apply. It has nothing to close.
+// MaxValueBytes, KeyOrigin, SchemeIsUnknown and Warn apply. It has nothing to close.
 func NewHandler(script loader.Loader, c Config) *Loader {
 	c.PassTTL = handlerPassTTL
 	return &Loader{config: c, handler: script}
@@ -71,30 +70,6 @@ func (r *handlerResponse) encode(meta httpvalue.Meta) ([]byte, error) {
 		return nil, loader.Failf("%v", err)
 	}
 	return append(slices.Grow(head, len(r.body)), r.body...), nil
-}
-
-// callHandler returns the options of the script, and its response. That is nil if the result is anything else.
-func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerResponse, loader.Result, error) {
-	r := d.request
-	asked := caller.Request{Origin: r.site.scheme + r.site.host, Target: r.handlerTarget(), HostIsNamed: r.site.isNamed}
-	ctx = caller.With(ctx, &caller.Caller{Headers: r.site.headers, Request: asked})
-	ctx = context.WithValue(ctx, fillKey{}, nil) // the handler may read the same key in another namespace
-	req.Key = r.Key()
-	req.Previous, req.PreviousContentType = "", ""
-	result, err := d.handler.Load(ctx, req)
-	value := unsafe.String(unsafe.SliceData(result.Value), len(result.Value))
-	if err != nil || httpvalue.MetaOf(value, result.ContentType).Flags != httpvalue.FlagOfHandler {
-		return nil, result, err
-	}
-	if err := httpvalue.Check(value); err != nil { // a worker is not trusted
-		return nil, loader.Result{}, loader.Failf("response: %v", err)
-	}
-	parsed, _ := httpvalue.Parse(value)
-	header, now := withoutPublicCookies(httpvalue.RestoreUnstored(parsed.Header())), time.Now()
-	delete(header, nonceHeader)
-	RelativizeLocation(header, asked.Origin)
-	resp := &Response{Response: &http.Response{StatusCode: parsed.Status, Header: header, ContentLength: -1}, sent: now, received: now}
-	return &handlerResponse{resp, parsed.Body, parsed.InitialAge}, result, nil
 }
 
 // planOfHandler completes the script's options from the response. A TTL among them overrides its headers.

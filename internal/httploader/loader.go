@@ -55,6 +55,9 @@ type Config struct {
 	Headers map[string]string
 	// KeyOrigin is the scheme and host that a fetch handler sees for a reader that has only a key. It may be empty.
 	KeyOrigin string
+	// SchemeIsUnknown reports that the listener has neither TLS nor trusted proxies. It then cannot tell whether
+	// a load balancer has received a request for a fetch handler with https.
+	SchemeIsUnknown bool
 	// Warn, which may be nil, logs a likely mistake of a fetch handler.
 	Warn func(message string)
 	// Buffers limits the memory of responses that are being stored or sent.

@@ -24,6 +24,7 @@ const handlerKeySyntax = "the key of a fetch handler must be a UTF-8 path withou
 type site struct {
 	scheme, host string // the scheme includes "://"
 	isNamed      bool   // see caller.Request.HostIsNamed
+	mayBeHTTPS   bool   // the scheme is http only because of Config.SchemeIsUnknown
 	isVisit      bool   // a route has made it, so names are known
 	key          string // as the client has spelled it
 	names        []string
@@ -73,6 +74,7 @@ func DescribeVisit(r *Request, l *Loader, v *Visit) error {
 			s.scheme = scheme + "://"
 		}
 	}
+	s.mayBeHTTPS = l.config.SchemeIsUnknown && v.Client.TLS == nil && !v.Trusted
 	s.host = NormalHost(s.host)
 	s.isNamed = s.host == v.RouteHost
 	if s.host == "" || strings.ContainsFunc(s.host, isNotInHost) {
@@ -96,12 +98,14 @@ func isNotInHost(c rune) bool {
 
 // keySite returns the site of a reader that has only a key.
 func (l *Loader) keySite() site {
-	return siteAt(cmp.Or(l.config.KeyOrigin, caller.StandInOrigin))
+	return l.siteAt(cmp.Or(l.config.KeyOrigin, caller.StandInOrigin))
 }
 
-func siteAt(origin string) site {
+func (l *Loader) siteAt(origin string) site {
 	hostAt := strings.Index(origin, "://") + len("://")
-	return site{scheme: origin[:hostAt], host: origin[hostAt:], isNamed: origin != caller.StandInOrigin}
+	s := site{scheme: origin[:hostAt], host: origin[hostAt:], isNamed: origin != caller.StandInOrigin}
+	s.mayBeHTTPS = l.config.SchemeIsUnknown && s.scheme == "http://"
+	return s
 }
 
 // noHeaders keeps Request.Header from looking for a client. Nothing changes it.
@@ -213,7 +217,7 @@ func OriginOf(e Entry) string {
 func RequestLike(l *Loader, key string, e Entry) (Request, bool) {
 	s := l.keySite()
 	if origin := OriginOf(e); origin != "" && origin != s.scheme+s.host {
-		s = siteAt(origin)
+		s = l.siteAt(origin)
 		s.isNamed = false // a client has chosen it
 	}
 	r, ok := l.requestTo(s, key)

@@ -89,6 +89,9 @@ func (f *Fetcher) parsedHop(text string, base *weburl.URL, own ownHost) (*hop, e
 	if err != nil {
 		return nil, fmt.Errorf("fetch: %w: invalid URL: %w", ErrBadRequest, err)
 	}
+	if base == nil { // a redirect's URL is not the handler's work
+		f.dropClientsSchemeAndPort(asked, own)
+	}
 	u, err := f.reroute(asked, own)
 	if err != nil {
 		return nil, err
@@ -168,7 +171,7 @@ func (h *hop) checkHeader(in http.Header) (http.Header, error) {
 func (h *hop) checkOwnHeader(name, value string) error {
 	switch lower := strings.ToLower(value); {
 	case name == "Host":
-		if lower != h.host && lower != h.origin.address() && (lower != h.own.host || lower == "") { // a handler copies its own
+		if lower != h.host && lower != h.origin.address() && !h.isCopiedHost(lower) {
 			return fmt.Errorf("fetch: %w: the Host header %.100q does not match the URL's host %s", ErrBadRequest, value, h.host)
 		}
 	case name == "Content-Length":

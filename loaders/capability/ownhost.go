@@ -3,8 +3,11 @@ package capability
 // This file sends a fetch handler's requests for its own host to the namespace's origin, as Cloudflare Workers does.
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -14,8 +17,19 @@ import (
 
 // ownHost is the host of the request that a handler is answering. It is zero for any other loader.
 type ownHost struct {
-	host    string
-	isNamed bool // see caller.Request.HostIsNamed
+	host   string
+	isHTTP bool
+
+	// See caller.Request.
+	isNamed, isTrial bool
+	urlsOfTrial      []string
+	fetches          *caller.Fetches
+}
+
+// split returns the name, as an origin has it, and the port, which may be empty.
+func (own ownHost) split() (name, port string) {
+	u := url.URL{Host: own.host}
+	return u.Hostname(), u.Port()
 }
 
 // parsedOrigin is an origin with its host as a handler sees it.
@@ -35,22 +49,64 @@ func (f *Fetcher) ownHostOf(asked caller.Request) ownHost {
 		last = &parsedOrigin{asked.Origin, u.Host()}
 		f.lastOwn.Store(last)
 	}
-	return ownHost{host: last.host, isNamed: asked.HostIsNamed}
+	return ownHost{host: last.host, isHTTP: strings.HasPrefix(asked.Origin, "http:"), isNamed: asked.HostIsNamed,
+		isTrial: asked.IsTrial, urlsOfTrial: asked.URLsOfTrial, fetches: asked.Fetches}
+}
+
+// dropClientsSchemeAndPort changes a URL that is not allowed into one that is, if only the scheme or the port of
+// the handler's own URL is in the way. Both remain when code sets the host of that URL.
+func (f *Fetcher) dropClientsSchemeAndPort(u *weburl.URL, own ownHost) {
+	ownName, ownPort := own.split()
+	o, err := originOf(u)
+	if own.host == "" || err != nil || o.host == ownName || f.origins.match(o) {
+		return
+	}
+	schemes, ports := []string{o.scheme}, []string{u.Port()}
+	if own.isHTTP {
+		schemes = []string{"https", o.scheme}
+	}
+	if u.Port() == ownPort {
+		ports = []string{"", ownPort}
+	}
+	for _, port := range ports {
+		for _, scheme := range schemes {
+			if f.origins.match(origin{scheme: scheme, host: o.host, port: cmp.Or(port, httpfield.DefaultPort(scheme))}) {
+				u.SetProtocol(scheme)
+				u.SetPort(port)
+				return
+			}
+		}
+	}
+}
+
+// isCopiedHost reports whether a handler has taken a Host header from its own request, or from a URL with its own port.
+func (h *hop) isCopiedHost(host string) bool {
+	_, ownPort := h.own.split()
+	return h.own.host != "" && (host == h.own.host || host == h.host+":"+ownPort)
 }
 
 // reroute returns the URL to request in place of u.
 func (f *Fetcher) reroute(u *weburl.URL, own ownHost) (*weburl.URL, error) {
-	if own.host == "" || u.Host() != own.host || u.Username() != "" || u.Password() != "" {
+	if own.host == "" || u.Username() != "" || u.Password() != "" {
 		return u, nil
 	}
 	o, err := originOf(u)
 	if err != nil {
 		return u, nil //nolint:nilerr // the caller reports it
 	}
-	denied := &deniedError{what: fmt.Sprintf("fetch %.200s", o)}
-	switch isAllowed := f.origins.match(o); {
-	case httpfield.NormalOrigin(f.handlerOrigin) == o.String():
+	isAllowed := f.origins.match(o)
+	if u.Host() != own.host {
+		if ownName, _ := own.split(); o.host == ownName && !isAllowed {
+			own.noteRefusal()
+		}
 		return u, nil
+	}
+	denied := &deniedError{what: fmt.Sprintf("fetch %.200s", o)}
+	switch {
+	case httpfield.NormalOrigin(f.handlerOrigin) == o.String(), slices.Contains(own.urlsOfTrial, u.Href(true)):
+		return u, nil
+	case own.isTrial:
+		denied.remedy = "that is the handler's own host"
 	case isAllowed && !own.isNamed: // a client could lead the handler to that server, or away from it
 		denied.remedy = "the client has sent the name of this allowed origin as its Host; give the route a host"
 	case f.handlerOrigin != "":
@@ -60,7 +116,26 @@ func (f *Fetcher) reroute(u *weburl.URL, own ownHost) (*weburl.URL, error) {
 	default:
 		denied.remedy = "that is the handler's own host; set loader.origin to the server that should get such requests"
 	}
+	own.noteRefusal()
 	return nil, denied
+}
+
+func (own ownHost) noteRefusal() {
+	if own.fetches != nil {
+		own.fetches.RefusedOwnHost.Store(true)
+	}
+}
+
+func (own ownHost) noteRequest(url string) {
+	if own.fetches != nil {
+		own.fetches.Add(url)
+	}
+}
+
+func (own ownHost) noteResponse(status int) {
+	if own.fetches != nil && isRedirect(status) {
+		own.fetches.GotRedirect.Store(true)
+	}
 }
 
 func pathAndQuery(u *weburl.URL) string {

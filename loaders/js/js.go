@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -163,6 +164,10 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	if exports.Handler {
 		l.isHandler = true
+		l.expectsStandIn = exports.NamesStandIn
+		for _, setting := range s.Capabilities.Settings {
+			l.expectsStandIn = l.expectsStandIn || strings.Contains(setting, caller.StandInHost)
+		}
 		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
 	}
 	if s.State != Pooled {
@@ -252,6 +257,8 @@ type single struct {
 	isHandler bool // the script has a fetch handler; set by Open
 	reruns    reruns
 	state     atomic.Pointer[generation] // of pooled state
+	// expectsStandIn reports that the handler was written for release 0.5.0, whose request it gets; set by Open.
+	expectsStandIn bool
 	// stateDropped limits the messages about a new generation.
 	stateDropped notice.Notice
 	// extended limits the warnings that a call got more time.
@@ -271,8 +278,12 @@ func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	call := guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)}
 	switch asked := caller.RequestOf(ctx); {
 	case !l.isHandler:
+	case asked.Origin != "" && l.expectsStandIn:
+		asked.Origin = caller.StandInOrigin
+		ctx = caller.With(ctx, &caller.Caller{Headers: call.Headers, Request: asked})
+		call.URL, call.WithoutHost = asked.Origin+asked.Target, true
 	case asked.Origin != "":
-		call.URL = asked.Origin + asked.Target
+		call.URL, call.FollowsRedirects = asked.Origin+asked.Target, asked.FollowsRedirects
 	case l.spec.BehindHTTPCache: // the load began before the script was known to be a handler
 		return loader.Result{}, &loader.Error{Kind: loader.Retry, Message: "a fetch handler has just replaced the loader"}
 	default:

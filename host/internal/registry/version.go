@@ -211,13 +211,15 @@ func (v *Version) handlerOrigin() *httploader.Loader {
 	p := v.config.Policy.WithDefaults()
 	c := httploader.Config{StaleWhileRevalidate: p.StaleWhileRevalidate, StaleIfError: p.StaleIfError, MaxValueBytes: p.Limits.MaxValueBytes}
 	c.Warn = v.source.LogWarning
+	scheme := likelyScheme(&v.entry.registry.View().Config.Listen.Proxy)
+	c.SchemeIsUnknown = scheme == "http"
 	if host := v.config.Loader.RouteHost; host != "" {
-		c.KeyOrigin = likelyScheme(&v.entry.registry.View().Config.Listen.Proxy) + "://" + host
+		c.KeyOrigin = scheme + "://" + host
 	}
 	return httploader.NewHandler(v.source.Loader(), c)
 }
 
-// likelyScheme returns http if no client can have used another scheme, and otherwise https.
+// likelyScheme returns http if the listener can learn of no other scheme, and otherwise https.
 func likelyScheme(l *config.ProxyListener) string {
 	if l.TLS.CertFile == "" && len(l.TrustedProxies) == 0 && !l.TrustUnixSocket {
 		return "http"

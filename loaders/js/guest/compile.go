@@ -39,6 +39,8 @@ type Program struct {
 	main     *goja.Program
 	platform *web.Platform
 
+	namesStandIn bool // see Exports
+
 	directive   string // on fallbacks
 	gapWarnings *gapWarnings
 }
@@ -76,7 +78,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, directive: directiveOf(source), gapWarnings: new(gapWarnings)}, nil
+	return &Program{main: main, platform: platform, namesStandIn: namesStandIn(code), directive: directiveOf(source), gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

@@ -6,10 +6,12 @@ package guest
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/encode"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
@@ -25,6 +27,21 @@ func isRouter(o *goja.Object) bool {
 	return method(o, "fetch") != nil && method(o, "cocache: no such method") != nil
 }
 
+// standInLiteral matches caller.StandInHost in a string or a regular expression, but not a property of a variable.
+var standInLiteral = lazy.Regexp(`["'\x60/]loader\.invalid\b|\bloader\\+\.invalid\b`)
+
+// namesStandIn takes translated code, in which a remaining comment has its own lines.
+func namesStandIn(code string) bool {
+	for line := range strings.Lines(code) {
+		line = strings.TrimSpace(line)
+		isComment := strings.HasPrefix(line, "//") || strings.HasPrefix(line, "/*") || strings.HasPrefix(line, "*")
+		if !isComment && strings.Contains(line, ".invalid") && standInLiteral().MatchString(line) {
+			return true
+		}
+	}
+	return false
+}
+
 // handle is load for a fetch handler.
 func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	target := r.call.URL
@@ -35,7 +52,7 @@ func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	}
 	var args []goja.Value
 	err = r.guarded(func() error {
-		request := r.realm.IncomingRequest(target, r.requestHeaders())
+		request := r.newRequest(target)
 		if request == nil {
 			return &loader.Error{Kind: loader.BadKey, Message: "the request's host is not valid in a URL"}
 		}
@@ -54,6 +71,18 @@ func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	}
 	o := r.handlerOutcome(v)
 	return o, o.Err
+}
+
+// newRequest returns nil if the URL is invalid.
+func (r *run) newRequest(url string) goja.Value {
+	if r.call.WithoutHost {
+		return r.realm.NewRequest(url, r.requestHeaders())
+	}
+	request := r.realm.IncomingRequest(url, r.requestHeaders())
+	if request != nil && r.call.FollowsRedirects {
+		return r.realm.FollowingRedirects(request)
+	}
+	return request
 }
 
 // handlerOutcome accepts a Response, or a result that a method of ctx has made.

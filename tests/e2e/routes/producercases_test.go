@@ -57,6 +57,21 @@ var sharingCases = []producerCase{
 	{rule: "waiters do not get a personal response", route: "plain", holds: func(s *site) bool {
 		return !slices.ContainsFunc(personalHeaders, func(header string) bool { return distinct(s.together(sending(200, header)), 200, "") != 4 })
 	}},
+	{rule: "a public response is stored without its cookie", route: "plain",
+		except: map[producer]string{httpLoader: "the cookie is for the client, and the page may depend on it"},
+		holds: func(s *site) bool {
+			const cookie = "Set-Cookie: AWSALB=1"
+			s.originIs(sending(200, "Cache-Control: public, max-age=600", cookie))
+			first, second := s.get("a"), s.get("a")
+			return sameResponse(first, second) && first.Header["Set-Cookie"] == nil && second.Header["Set-Cookie"] == nil &&
+				distinct(s.together(sending(200, "Cache-Control: s-maxage=600", cookie)), 200, "") == 1
+		}},
+	{rule: "public does not outweigh private, or max-age a cookie", route: "plain", holds: func(s *site) bool {
+		const cookie = "Set-Cookie: AWSALB=1"
+		return !s.isStored(200, "Cache-Control: public, private", cookie) && !s.isStored(200, forAnHour, cookie) &&
+			!s.isStored(200, "Cache-Control: private", "CDN-Cache-Control: public, max-age=60", cookie) &&
+			!s.isStored(200, "Cache-Control: public", "CDN-Cache-Control: private", cookie)
+	}},
 	{rule: "waiters share any other", route: "plain", holds: func(s *site) bool { return distinct(s.together(sending(200, forAnHour)), 200, "") == 1 }},
 	{rule: "a user's concurrent requests all have the user's credentials", route: "user", holds: func(s *site) bool {
 		return distinct(s.together(sending(200, "Cache-Control: private"), "Authorization: ada"), 200, " for ada") == 4

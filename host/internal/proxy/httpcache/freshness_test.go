@@ -264,3 +264,28 @@ func TestBodiesThatAreNotStored(t *testing.T) {
 		a.get("/range", large)
 	})
 }
+
+func TestHandlerKeepsItsNamespacesStaleIfError(t *testing.T) {
+	for directives, isServed := range map[string]bool{
+		"s-maxage=1":                           true,
+		"s-maxage=1, stale-while-revalidate=1": true,
+		"s-maxage=1, must-revalidate":          false,
+		"s-maxage=1, stale-if-error=1":         false,
+	} {
+		t.Run(directives, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.policy.StaleIfError = time.Hour
+				a := w.handler()
+				w.originSends(200, "page", "Cache-Control: "+directives)
+				a.get("/a", "page")
+				sleep(time.Minute)
+				w.originIs(func(*http.Request) *http.Response { return nil })
+				if isServed {
+					a.get("/a", "page")
+				} else {
+					w.expect(a.start("GET /a"), 502, "")
+				}
+			})
+		})
+	}
+}

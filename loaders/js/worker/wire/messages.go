@@ -191,6 +191,8 @@ func (m *Call) code(c *coder) {
 		table(c, &m.Headers, c.text)
 	}
 	c.text(&m.URL)
+	c.flag(&m.WithoutHost)
+	c.flag(&m.FollowsRedirects)
 }
 
 // Stop ends a call. Its Result still comes.
@@ -214,6 +216,7 @@ func (m *Result) code(c *coder) {
 	c.flag(&m.Exports.LoadAll)
 	c.flag(&m.Exports.Bytes)
 	c.flag(&m.Exports.Handler)
+	c.flag(&m.Exports.NamesStandIn)
 	list(c, &m.Outcomes, c.outcome)
 	number(c, &m.CPU)
 	c.flag(&m.Grown)

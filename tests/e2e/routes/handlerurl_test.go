@@ -1,0 +1,194 @@
+package routes_test
+
+// This file has fetch handlers that were written for https://loader.invalid, and others that need the client's URL.
+
+import (
+	"crypto/sha256"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+
+	"github.com/cocache/cocache/tests/support/servicetest"
+)
+
+// handlerSite is a handler on a route without a host, and its HTTPS origin.
+type handlerSite struct {
+	*instance
+	originHost string
+	requests   *atomic.Int32 // to the origin
+}
+
+// startHandler takes the body of fetch(request, env, ctx), which also has url, and further fields of the listener.
+func startHandler(t *testing.T, code, listener string) handlerSite {
+	requests := new(atomic.Int32)
+	origin := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		switch r.URL.Path {
+		case "/moved":
+			http.Redirect(w, r, "/page", http.StatusMovedPermanently)
+		case "/forbidden":
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			_, _ = fmt.Fprint(w, "origin ", r.RequestURI)
+		}
+	}))
+	t.Cleanup(origin.Close)
+	dir, host := t.TempDir(), origin.Listener.Addr().String()
+	servicetest.WriteFile(t, dir, "ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: origin.Certificate().Raw})))
+	in := start(t, fmt.Sprintf("listen: { proxy: { address: '127.0.0.1:0', hosts: [shop.test, other.test], %s }, http: { address: '127.0.0.1:0' } }\n", listener)+
+		embedded+"routes: [{ path: /, namespace: app }]\n"+
+		inlineScript("export default { async fetch(request, env, ctx) { const url = new URL(request.url); "+code+" } }",
+			fmt.Sprintf("settings: { origin: %[1]q, host: %q }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL, host),
+			fmt.Sprintf("fetch: { tls: { ca-file: %q } }", filepath.Join(dir, "ca.pem"))))
+	return handlerSite{instance: in, originHost: host, requests: requests}
+}
+
+func (s handlerSite) expectRequests(want int32) {
+	s.t.Helper()
+	if got := s.requests.Swap(0); got != want {
+		s.t.Errorf("the origin got %d requests, want %d", got, want)
+	}
+}
+
+func (s handlerSite) expectRedirect(target, want string, headers ...string) {
+	s.t.Helper()
+	r, err := servicetest.TryOn(noRedirects{http.DefaultTransport}, s.proxy, "GET "+target, "", headers...)
+	check(s.t, err)
+	if got := r.Header.Get("Redirect"); got != want {
+		s.t.Errorf("%s %q: got %d to %q, want a redirect to %q", target, headers, r.Status, got, want)
+	}
+}
+
+const (
+	shopHost        = "Host: shop.test"
+	fetchFromOrigin = `return fetch(env.origin + url.pathname + url.search)`
+	redirectToHTTPS = `if (url.protocol !== "https:") { url.protocol = "https:"; return Response.redirect(url.href, 301) } `
+)
+
+func TestHandlersForTheStandInGetTheirPage(t *testing.T) {
+	t.Parallel()
+	for name, code := range map[string]string{
+		"sets the host":            `url.host = env.host; return fetch(url)`,
+		"copies the request":       `url.host = env.host; return fetch(new Request(url, request))`,
+		"sets the name and port":   `[url.hostname, url.port] = env.host.split(":"); return fetch(url, { headers: request.headers })`,
+		"names its origin":         fetchFromOrigin,
+		"resolves a path":          `return fetch(new URL(url.pathname + url.search, env.origin), request)`,
+		"replaces the stand-in":    `return fetch(request.url.replace("https://loader.invalid", env.origin))`,
+		"replaces a pattern":       `return fetch(request.url.replace(/^https:\/\/[^/]+/, env.origin))`,
+		"compares the host":        `if (url.hostname !== "loader.invalid") throw new Error("other host"); ` + fetchFromOrigin,
+		"redirects to HTTPS":       redirectToHTTPS + fetchFromOrigin,
+		"redirects to a given one": `if (url.protocol !== "https:") return Response.redirect("https://www.test" + url.pathname); ` + fetchFromOrigin,
+		"refuses HTTP":             `if (url.protocol !== "https:") return new Response(null, { status: 403 }); ` + fetchFromOrigin,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startHandler(t, code, "")
+			for _, host := range []string{"shop.test", "shop.test:8080", s.originHost} {
+				for range 2 {
+					s.expect("GET /a%20b?c", http.StatusOK, "origin /a%20b?c", "Host: "+host)
+				}
+				s.expectRequests(1)
+			}
+		})
+	}
+}
+
+func TestHandlerRedirectsToHTTPSWhereThatIsNoLoop(t *testing.T) {
+	t.Parallel()
+	const code = `if (url.pathname === "/always") return Response.redirect("https://" + url.host + "/always"); ` + redirectToHTTPS +
+		`return url.pathname === "/old" ? Response.redirect(new URL("/new", url).href) : new Response(request.url)`
+	s := startHandler(t, code, "")
+	s.expect("GET /", http.StatusOK, "https://shop.test/", shopHost)
+	s.expect("GET /", http.StatusOK, "https://other.test/", "Host: other.test")
+	s.expectRedirect("/old", "/new", shopHost)
+	s.expectRedirect("/always", "https://shop.test/always", shopHost)
+
+	s = startHandler(t, code, "trusted-proxies: 127.0.0.0/8")
+	for range 2 {
+		s.expectRedirect("/a", "https://shop.test/a", shopHost, "X-Forwarded-Proto: http")
+		s.expect("GET /a", http.StatusOK, "https://shop.test/a", shopHost, "X-Forwarded-Proto: https")
+	}
+}
+
+func TestHostHeaderDoesNotChooseAnOriginThatTheHandlerNames(t *testing.T) {
+	t.Parallel()
+	s := startHandler(t, `switch (url.pathname) {
+		case "/link": return new Response(await (await fetch(env.origin + "/page")).text() + " for " + request.url)
+		case "/both": await fetch(env.origin + "/page"); return fetch("https://" + url.host + "/internal")
+		case "/https": url.protocol = "https:"; return fetch(url)
+		case "/checked": if (url.host !== env.host) return new Response("unknown host")
+		}
+		return fetch(request)`, "")
+	host := "Host: " + s.originHost
+	for _, path := range []string{"/internal", "/https", "/checked"} {
+		s.expect("GET "+path, http.StatusBadGateway, "", host)
+	}
+	s.expectRequests(0)
+	s.expect("GET /both", http.StatusBadGateway, "", host)
+	s.expectRequests(1) // for /page
+	s.expect("GET /link", http.StatusOK, "origin /page for http://"+s.originHost+"/link", host)
+	s.expect("GET /link", http.StatusOK, "origin /page for http://shop.test/link", shopHost)
+}
+
+func TestHandlerThatExpectsNoRedirectGetsItsPage(t *testing.T) {
+	t.Parallel()
+	s := startHandler(t, `const response = await fetch(new Request(env.origin + url.pathname, request))
+		if (url.search === "" || response.ok) return response
+		if (url.search === "?throw") throw new Error("status " + response.status)
+		return new Response(null, { status: 502 })`, "")
+	s.expect("GET /moved?throw", http.StatusOK, "origin /page", shopHost)
+	s.expect("GET /moved?502", http.StatusOK, "origin /page", shopHost)
+	s.requests.Store(0)
+
+	s.expectRedirect("/moved", "/page", shopHost)
+	s.expect("GET /forbidden", http.StatusForbidden, "", shopHost)
+	s.expect("GET /forbidden?throw", http.StatusBadGateway, "", shopHost)
+	s.expectRequests(3) // none of these calls is repeated
+}
+
+func TestRedirectToTheStandInBecomesAPath(t *testing.T) {
+	t.Parallel()
+	startHandler(t, `return Response.redirect("https://loader.invalid/new?a")`, "").expectRedirect("/old", "/new?a", shopHost)
+}
+
+func TestHandlersTTLAppliesToAURLWithAToken(t *testing.T) {
+	t.Parallel()
+	s := startHandler(t, `const text = await (await fetch(env.origin + url.pathname + url.search)).text(), ttl = "1h"
+		switch (url.pathname) {
+		case "/response": return ctx.value(new Response(text), { ttl })
+		case "/value": return ctx.value(text, { ttl })
+		case "/redirect": return ctx.value(Response.redirect("https://files.test/" + url.search), { ttl })
+		case "/private": return ctx.value(new Response(text, { headers: { "Cache-Control": "private" } }), { ttl })
+		case "/value-without-ttl": return ctx.value(text)
+		}
+		return new Response(text)`, "")
+	readAll := func(path string) {
+		t.Helper()
+		for range 2 {
+			for _, token := range []string{"USDC", "usdc"} {
+				s.expect("GET "+path+"?token="+token, http.StatusOK, "?token="+token, shopHost)
+			}
+		}
+	}
+	for path, requests := range map[string]int32{"/response": 2, "/value": 2, "/private": 4, "/value-without-ttl": 4, "/without-ttl": 4} {
+		readAll(path)
+		s.expectRequests(requests)
+	}
+	for range 2 {
+		s.expectRedirect("/redirect?token=USDC", "https://files.test/?token=USDC", shopHost)
+	}
+	s.expectRequests(1)
+
+	s.call("DELETE", "app/keys/"+url.PathEscape("/response?token=USDC"), "")
+	readAll("/response")
+	s.expectRequests(1)
+
+	// Whoever has read the key's digest does not have the token.
+	digest := fmt.Sprintf("cocache-sha256-%x", sha256.Sum256([]byte("/response?USDC")))
+	s.expect("GET /response?token="+digest, http.StatusOK, "?token="+digest, shopHost)
+}
