@@ -80,9 +80,9 @@ type Host struct {
 	mirror      *mirror.Mirror // nil without a region section
 	tenants     *tenants.Manager
 	reloader    *reload.Reloader
+	member      *membership.Member // nil with the embedded store
 	operator    *operator.Operator
 	handlers    *frontend.Handlers
-	member      *membership.Member // nil with the embedded store, and until the namespaces are open
 }
 
 // Options of a Host.
@@ -115,11 +115,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	if err := h.reloader.Start(cfg); err != nil {
 		return nil, errors.Join(exportError(err), h.Close(), h.UndeliveredInvalidations())
 	}
-	if !cfg.Redis.Embedded() {
-		h.member = membership.Join(membership.Options{ID: h.roster.Self().ID, Redis: h.backend.Redis, Dir: h.registry.SpoolDir,
-			ConfigDigest: func() string { return h.roster.Self().ConfigDigest },
-			SuspectAll:   cfg.Redis.AfterFailover == "sweep", Log: h.log})
-	}
+	h.member.Start()
 	h.capacity.Warnings(h.lifecycle.Stopping()) // which it logs
 	h.reloader.SetStep("waiting for database replication")
 	h.replication.AwaitStart(h.lifecycle.Stopping())
@@ -193,10 +189,14 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.reloader = reload.New(reload.Options{Read: o.Read, Registry: h.registry, Backend: h.backend, Listeners: h.listeners,
 		Loaders: h.loaders, Deployments: h.deployments, Catalog: h.catalog, Tenants: h.tenants, Replication: h.replication, Metrics: m, Lifecycle: h.lifecycle,
 		Region: h.region, Mirror: h.mirror, Names: h.fileNames, Local: h.local, Buffers: resources.Buffers, Systemd: h.systemd, Log: log, Roster: h.roster})
+	if !cfg.Redis.Embedded() {
+		h.member = membership.New(membership.Options{Self: h.roster.Self, Redis: h.backend.Redis, Dir: h.registry.SpoolDir,
+			Sweep: cfg.Redis.AfterFailover == "sweep", Log: log})
+	}
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, Mirror: h.mirror, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
 		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, LocalBudget: h.local.Budget, Figures: m.Figures,
-		KeyStats: keyStats, Invalidations: invalidations}, shared)
+		KeyStats: keyStats, Invalidations: invalidations, Member: h.member}, shared)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Mirror: h.mirror, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 

@@ -65,6 +65,7 @@ func TestCommandsAskTheService(t *testing.T) {
 		{"drain", 202, ``, "POST drain", 0, "will exit", ""},
 		{"drain", 403, `{"code":"forbidden","detail":"no"}`, "POST drain", 1, "", "forbidden"},
 		{"invalidate-all users", 200, `{"invalidated":5}`, "POST namespaces/users/invalidate-all", 0, "5 entries invalidated", ""},
+		{"invalidate-all --all-namespaces", 204, ``, "POST invalidate-all", 0, "all caches invalidated", ""},
 		{"invalidate-all a/b", 404, `{"code":"namespace-not-found","detail":"no such namespace"}`, "POST namespaces/a%2Fb/invalidate-all", 1, "", "no such namespace"},
 		{"explain users a/b", 200, `{"next":"l1","why":"so","l1":{"state":"value","ttl":"forever","size":9,"lease":{"node":"01","own":false,"ttl":1.5}}}`,
 			"GET namespaces/users/keys/a%2Fb/explain", 0, "next read  Redis: so\nmemory     nothing\nRedis      value, size 9, ttl forever\nlease      instance 01, ttl 1.5s\n", ""},
@@ -102,6 +103,7 @@ func TestCommandsWithoutAService(t *testing.T) {
 	for args, want := range map[string]int{
 		"reload": 69, "drain": 69, "invalidate-all users": 69, "explain users k": 69, "top": 69, "healthcheck": 1,
 		"explain users": 2, "explain users k --key-b64 aw": 2, "explain users --key-b64 a=": 2, "invalidate-all": 2, "top --every 1ms": 2,
+		"invalidate-all --all-namespaces": 69, "invalidate-all users --all-namespaces": 2,
 		"reload --token-file " + filepath.Join(t.TempDir(), "missing"): 1,
 	} {
 		if code, out, err := call(t, "", append(strings.Fields(args), "--admin", gone)...); code != want || out != "" || err == "" {

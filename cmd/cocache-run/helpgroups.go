@@ -66,7 +66,10 @@ var helpGroups = []struct {
 			"cocache-run invalidate pages --prefix /blog/",
 		}},
 		{"invalidate-tag", "Invalidate the entries that have a tag", []string{"cocache-run invalidate-tag products category:kitchen"}},
-		{"invalidate-all", "Invalidate every entry of a namespace", []string{"cocache-run invalidate-all users"}},
+		{"invalidate-all", "Invalidate every entry of a namespace", []string{
+			"cocache-run invalidate-all users",
+			"cocache-run invalidate-all --all-namespaces",
+		}},
 		{"diagnose", "Name the cause of misses, failures or slow loads", []string{
 			"cocache-run diagnose users",
 			"cocache-run diagnose --json",

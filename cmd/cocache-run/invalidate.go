@@ -235,12 +235,29 @@ func (c *apiClient) showInvalidations(io *streams, outcomes invalidations, what 
 }
 
 type invalidateAll struct {
-	Namespace string `arg:"" help:"Namespace of type cache or versioned-cache."`
+	Namespace     string `arg:"" optional:"" help:"Namespace of type cache or versioned-cache."`
+	AllNamespaces bool   `help:"Invalidate the caches of all tenants and of the instance's configuration. Needs the admin listener."`
 	eitherAPI
 }
 
-// Run invalidates every entry of a namespace.
+func (i invalidateAll) connect() (*apiClient, error) {
+	switch {
+	case i.AllNamespaces == (i.Namespace != ""):
+		return nil, misuse("specify either a namespace or --all-namespaces")
+	case i.AllNamespaces && i.forTenant():
+		return nil, misuse("--all-namespaces needs the admin listener; pass --admin")
+	}
+	return i.eitherAPI.connect()
+}
+
+// Run invalidates every entry of a namespace, or of all.
 func (i invalidateAll) Run(ctx context.Context, io *streams, api *apiClient) error {
+	if i.AllNamespaces {
+		if _, err := api.call(ctx, request{method: http.MethodPost, path: "invalidate-all"}, nil); err != nil {
+			return err
+		}
+		return api.show(io, map[string]bool{"allNamespaces": true}, "all caches invalidated")
+	}
 	var done admin.Invalidated
 	return api.report(ctx, io, request{method: http.MethodPost, path: client.Namespace(i.Namespace) + "/invalidate-all"}, &done, func() string {
 		return fmt.Sprintf("%d %s invalidated", done.Invalidated, word(done.Invalidated == 1, "entry", "entries"))

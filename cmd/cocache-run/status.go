@@ -39,6 +39,9 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 			rows = append(rows, "warning: "+warning)
 		}
 	}
+	if status.Vanished != "" {
+		rows = append(rows, "warning: "+status.Vanished)
+	}
 	if status.WasmInterpreted != "" {
 		rows = append(rows, "warning: Wasm modules are interpreted, which is many times slower: "+status.WasmInterpreted)
 	}

@@ -181,6 +181,7 @@ func TestAccess(t *testing.T) {
 		{"POST /admin/v1/namespaces/users/clear-local", [6]string{un, un, no, "204", no, "204"}},
 		{"POST /admin/v1/namespaces/orgs/invalidate-all", [6]string{un, un, no, "200", no, gone}},
 		{"POST /admin/v1/reload", [6]string{un, un, no, "200", no, all}},
+		{"POST /admin/v1/invalidate-all", [6]string{un, un, no, "204", no, all}},
 		{"POST /admin/v1/drain", [6]string{un, un, no, "202", no, all}},
 		{"PUT /admin/v1/log-level", [6]string{un, un, no, "415 unsupported-media-type", no, all}},
 	} {
@@ -214,6 +215,7 @@ func TestOperations(t *testing.T) {
 		{"POST /admin/v1/reload?dry-run=true", "", "200 try"},
 		{"POST /admin/v1/reload?dry-run=false", "", "200 reload"},
 		{"POST /admin/v1/reload?dryrun=true", "", "400 invalid-request"},
+		{"POST /admin/v1/invalidate-all", "", "204 sweep"},
 		{"POST /admin/v1/drain", "", "202 drain"},
 		{"POST /admin/v1/namespaces/users/clear-local", "", "204 clear users"},
 		{"POST /admin/v1/namespaces/carts/clear-local", "", "204 clear carts"},

@@ -21,6 +21,7 @@ type fleetService interface {
 	FleetHistory(ctx context.Context, viewer fleetstats.Viewer) fleetstats.Chart
 	Routes() []config.Route
 	InvalidateKey(ctx context.Context, storageName, key string) (cache.Invalidation, *problem.Problem)
+	SweepAll(ctx context.Context) *problem.Problem
 	Rollback(ctx context.Context, req deploy.Request, version uint64) (deploy.Deployment, error)
 }
 
@@ -36,6 +37,14 @@ func withFleet(run func(*call, fleetService) *problem.Problem) func(*call) *prob
 
 func notOffered() *problem.Problem {
 	return &problem.Problem{Status: http.StatusNotFound, Code: "not-found", Detail: "this service does not offer the operation"}
+}
+
+func (c *call) invalidateAllNamespaces(service fleetService) *problem.Problem {
+	if refused := service.SweepAll(c.Request.Context()); refused != nil {
+		return refused
+	}
+	c.log.Info("all caches invalidated", "token", c.client.Token().Principal())
+	return c.answer(nil)
 }
 
 type fleetAnswer struct {

@@ -28,6 +28,11 @@ func (f *fake) InvalidateKey(context.Context, string, string) (cache.Invalidatio
 	return cache.Invalidation{}, nil
 }
 
+func (f *fake) SweepAll(context.Context) *problem.Problem {
+	f.note("sweep")
+	return nil
+}
+
 func (f *fake) Rollback(_ context.Context, _ deploy.Request, version uint64) (deploy.Deployment, error) {
 	return deploy.Deployment{RollbackTo: &version}, nil
 }

@@ -11,6 +11,7 @@ import (
 type instanceLister interface {
 	Instances(ctx context.Context) []roster.Instance
 	Conflicts(ctx context.Context, instances []roster.Instance) []string
+	Vanished() string
 }
 
 // redisChecker is a Service that checks the memory settings of its Redis.
@@ -41,6 +42,7 @@ func (c *call) state() *problem.Problem {
 	status := c.detailed(c.service.Status(c.Request.Context()))
 	status.Tenant = c.client.Token().Tenant
 	if lister, ok := c.service.(instanceLister); ok && c.client.SeesAll() && status.Redis.Up {
+		status.Vanished = lister.Vanished()
 		if instances := lister.Instances(c.Request.Context()); instances != nil {
 			status.Instances = &instances
 			if conflicts := lister.Conflicts(c.Request.Context(), instances); conflicts != nil {

@@ -53,6 +53,8 @@ type Status struct {
 	Instances *[]roster.Instance `json:"instances,omitempty"`
 	// Conflicts describe the namespaces that have another type, codec or tags on one of them. They are nil if there are none.
 	Conflicts *[]string `json:"conflicts,omitempty"`
+	// Vanished names the instances that may have ended with queued invalidations, and the remedy. It is empty if there are none.
+	Vanished string `json:"vanished,omitempty"`
 }
 
 // Redis is whether it runs scripts.

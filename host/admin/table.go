@@ -85,7 +85,8 @@ func routes() map[place]methods {
 			does: "This OpenAPI document."}),
 		root + "status": look(operation{name: "admin-status", run: (*call).state, gives: Status{},
 			does: "Get the instance's version and readiness, the state of Redis and of replication, the last reload, and " +
-				"the fleet's other instances, with the `conflicts` between their namespaces. A tenant's token also gets its `tenant`. If the instance interprets " +
+				"the fleet's other instances, with the `conflicts` between their namespaces and those that have `vanished`. " +
+				"A tenant's token also gets its `tenant`. If the instance interprets " +
 				"Wasm modules, `wasmInterpreted` says why. The command is `status`."}),
 		root + "fleet": look(operation{name: "admin-fleet", params: []string{"namespace"}, run: withFleet((*call).showFleet), gives: fleetAnswer{}, long: true,
 			does: "Get the last minute's traffic, errors and latency percentiles of all instances, with each namespace's " +
@@ -140,6 +141,9 @@ func routes() map[place]methods {
 		root + "log-level": do(http.MethodPut, operation{name: "admin-log-level", whole: true, run: (*call).logLevel, takes: LogLevel{},
 			does: "Set the log level, temporarily or until the next restart, with a body such as `{\"level\": \"debug\", \"for\": " +
 				"\"10m\"}`. Requires a token for all namespaces."}),
+		root + "invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all-namespaces", whole: true, run: withFleet((*call).invalidateAllNamespaces),
+			does: "Invalidate the caches of all tenants and of this instance's configuration, but no store. Other instances " +
+				"follow within a second. Requires Redis, and a token for all namespaces. The command is `invalidate-all --all-namespaces`."}),
 		aNamespace + "/clear-local": do(http.MethodPost, operation{name: "admin-clear-local", run: (*call).clearLocal,
 			does: "Clear the namespace's memory (L2) on this instance only."}),
 		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", kind: account.Invalidation, run: (*call).invalidateAll, gives: Invalidated{}, position: true,

@@ -26,7 +26,7 @@ func (c *Client) monitorFailovers() {
 }
 
 // Outages grows when Redis refuses writes or becomes unusable, and keeps growing while a part of a cluster is.
-// The service needs it; applications do not.
+// Applications do not need it.
 func (c *Client) Outages() uint64 { return c.redis.Outages() }
 
 // Primaries returns a word that changes when a primary is restarted or replaced. It is "unknown" if Redis does not tell,
@@ -45,9 +45,21 @@ func (c *Client) VerifyPrimaries(ctx context.Context) bool {
 }
 
 // SweepAll invalidates all caches within a second, as after a failover that has lost unknown writes. It reports false
-// if Options.AfterFailover forbids that, or the server is in this process. The service needs it; applications do not.
+// if Options.AfterFailover forbids that, or the server is in this process. Applications do not need it.
 func (c *Client) SweepAll(ctx context.Context) (swept bool) {
-	return c.monitor != nil && c.monitor.SweepAll(ctx)
+	if c.monitor == nil || c.monitor.Mode == failover.Repeat {
+		return false
+	}
+	c.ForceSweep(ctx)
+	return true
+}
+
+// ForceSweep is SweepAll for any Options.AfterFailover. The sweep has run when a later call of VerifyPrimaries
+// reports true. The service needs it; applications do not.
+func (c *Client) ForceSweep(ctx context.Context) {
+	if c.monitor != nil {
+		c.monitor.SweepAll(ctx)
+	}
 }
 
 // RecentWrites returns the log of the writes that a failover could lose. Package cache calls it;

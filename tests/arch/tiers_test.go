@@ -57,8 +57,8 @@ var tiers = []string{
 
 	// The state that instances share.
 	"host/internal/records host/internal/service/backend host/internal/service/fdlimit host/config/effective host/listen host/internal/tenants/owner",
-	"host/internal/roster host/internal/service/membership host/internal/replication/cdc host/internal/tenants/quota",
-	"host/internal/service/fleetstats host/internal/tenants/usage host/problem",
+	"host/internal/roster host/internal/replication/cdc host/internal/tenants/quota",
+	"host/internal/service/fleetstats host/internal/service/membership host/internal/tenants/usage host/problem",
 	"host/internal/tenants/account host/internal/region/homeregion",
 	"host/internal/access host/internal/tenantlog host/httpapi/body host/httpapi/browser host/httpapi/target",
 	"host/internal/service/diagnosis host/internal/tenants/catalog host/internal/verify host/admin/client host/httpapi/condition host/httpapi/jsonform",

@@ -32,6 +32,7 @@ var operating = []attack{
 	{"the page", "", "GET /", "HTTP/1.1 200"},
 	{"reload", "shop", "POST /admin/v1/reload", forbidden},
 	{"try a reload", "shop", "POST /admin/v1/reload?dry-run", forbidden},
+	{"drop all namespaces", "shop", "POST /admin/v1/invalidate-all", forbidden},
 	{"drain", "shop", "POST /admin/v1/drain", forbidden},
 	{"turn the log up", "shop", "PUT /admin/v1/log-level\nContent-Type: application/json\n\n" + `{"level":"debug"}`, forbidden},
 	{"a reader observes", "shop.reader", "GET /admin/v1/namespaces/shop.store", forbidden},

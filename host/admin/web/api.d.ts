@@ -55,7 +55,7 @@ declare namespace Api {
   interface Follower { state: string, up: boolean, lagSeconds: number, lagUnknown?: boolean, error?: string }
   interface RegionFollower extends Omit<Follower, "up"> { name: string, problemCount: number, problems?: { kind: string, name: string, message: string }[] }
   interface Status {
-    status: string, reason?: string, version: string
+    status: string, reason?: string, version: string, vanished?: string
     redis?: { embedded?: boolean, warnings?: string[] }
     configuration: { digest?: string, lastReload?: { at: string, ok: boolean, errors?: Fault[] } }
     replication?: { databases: (Follower & { database: string, lagBytes: number })[], inactiveRules?: { namespace: string, table: string, reason: string }[] }

@@ -134,14 +134,10 @@ func (m *Monitor) query(ctx context.Context, conn *transport.Conn, section strin
 	return r
 }
 
-// SweepAll has all caches swept by the next check, unless the Mode forbids it. It may be called beside Run.
-func (m *Monitor) SweepAll(ctx context.Context) (swept bool) {
-	if m.Mode == Repeat {
-		return false
-	}
+// SweepAll has all caches swept by the next check, in any Mode. It may be called beside Run.
+func (m *Monitor) SweepAll(ctx context.Context) {
 	m.SweepTransient(ctx)
 	m.Memory.markLost(time.Now(), true)
-	return true
 }
 
 func (m *Monitor) report(ctx context.Context, l loss) {

@@ -1,6 +1,6 @@
 package failover
 
-// This file lets an instance that stops tell its replacement which primaries had its writes (I46).
+// This file tells which primaries have had an instance's writes, and whether they answer (I46).
 
 import (
 	"context"

@@ -20,6 +20,7 @@ func TestFleet(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the service and starts several instances")
 	}
+	t.Parallel()
 	binary := servicetest.Build(t)
 	f := startFleet(t, binary, redistest.Start(t).Addr, 5)
 	for name, test := range map[string]func(*testing.T){
@@ -43,8 +44,6 @@ func TestFleet(t *testing.T) {
 		"queued":           func(t *testing.T) { testQueuedInvalidation(t, binary) },
 		"tenant's handler": func(t *testing.T) { testTenantsHandler(t, binary) },
 		"type conflict":    func(t *testing.T) { testTypeConflict(t, binary) },
-		"removed instance": func(t *testing.T) { testRemovedDuringAnOutage(t, binary) },
-		"both restarted":   func(t *testing.T) { testRestartedWithRedis(t, binary) },
 		"killed writer":    func(t *testing.T) { testKilledPrefixWriter(t, binary) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -95,6 +95,7 @@ func testRelease(t *testing.T, release released.Release, current string, current
 			"saved invalidations": testSavedInvalidations, "revocations": testRevocations, "handler hosts": testHandlerHosts,
 			"generation": testGeneration, "configurations": testConfigurations,
 		})
+		parallel(t, "crashed member", func(t *testing.T) { testCrashedMember(t, old, current) })
 	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) {

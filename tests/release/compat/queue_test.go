@@ -4,18 +4,20 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const members = "cocache:{}!members"
 
 // soleMember matches Redis's reply with one line, of an instance that has no deadline and owes no sweep.
-var soleMember = regexp.MustCompile(`^\$\d+\r\nv1 (\w+) \w+ \w+ \d+ 0 0\r\n$`)
+var soleMember = regexp.MustCompile(`^\$\d+\r\nv1 (\w+) \w+ \w+ \d+ (0 0|9999999999 0.*)\r\n$`)
 
 // testSavedInvalidations stops one build while Redis refuses its invalidations, and gives its directory to the other.
-// A file that cannot be read invalidates its whole namespace, and an instance that is not replaced causes a sweep.
+// A file that cannot be read invalidates its whole namespace, and release 0.6.0 sweeps for an instance that is not replaced.
 // The entries that must stay therefore matter as much as those that must go.
 func testSavedInvalidations(t *testing.T, writerBinary, readerBinary string) {
 	eu, us := newRegion(t, "eu"), newRegion(t, "us")
@@ -65,4 +67,33 @@ func testSavedInvalidations(t *testing.T, writerBinary, readerBinary string) {
 		exchange{"PUT versioned/keys/recorded", "1", "Cocache-Version: 4", http.StatusConflict, `"version-not-newer"`},
 		get("versioned/keys/kept", `"stored"`),
 	)
+}
+
+const sweepingConfig = `version: 1
+listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" } }
+redis: { addresses: ["${REDIS}"], command-timeout: 20s, after-failover: sweep }
+shutdown: { delay: 0s }
+namespaces: { cache: { type: cache } }
+`
+
+// testCrashedMember crashes the current build beside a release that suspects every instance. Release 0.6.0 would
+// give the line a deadline at its first renewal, and sweep when that has passed.
+func testCrashedMember(t *testing.T, oldBinary, currentBinary string) {
+	redis := redistest.Start(t)
+	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", sweepingConfig)
+	shell := servicetest.Shell{Env: []string{"REDIS=" + redis.Addr, "STATE_DIRECTORY=" + t.TempDir()}}
+	crashing := shell.Start(t, currentBinary, config)
+	redis.Await(t, "v1 ", "GET", members)
+	crashing.Kill()
+	id := soleMember.FindStringSubmatch(redis.Do(t, "GET", members))[1]
+
+	shell.Start(t, oldBinary, config)
+	var lines string
+	servicetest.Eventually(t, "the release is a member", func() bool {
+		lines = redis.Do(t, "GET", members)
+		return strings.Count(lines, "v1 ") == 2
+	})
+	if !regexp.MustCompile(`v1 ` + id + ` \w+ \w+ \d+ 9999999999 0`).MatchString(lines) {
+		t.Errorf("the line of %s has a deadline: %s", id, lines)
+	}
 }

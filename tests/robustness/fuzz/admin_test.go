@@ -28,6 +28,7 @@ func FuzzAdmin(f *testing.F) {
 		{"GET", "namespaces/private"},
 		{"POST", "reload?dry-run=true"},
 		{"POST", "drain"},
+		{"POST", "invalidate-all"},
 		{"PUT", "log-level", `{"level":"debug"}`},
 	} {
 		f.Add(uint8(slices.Index(methods, seed[0])), seed[1], seed[2])
@@ -41,7 +42,7 @@ func FuzzAdmin(f *testing.F) {
 		request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}, "Accept-Encoding": {"identity"}}
 		response, content := s.do(t, request)
 		status := response.StatusCode
-		forbidden := slices.ContainsFunc([]string{"namespaces/private", "reload", "drain", "log-level"}, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
+		forbidden := slices.ContainsFunc([]string{"namespaces/private", "reload", "drain", "invalidate-all", "log-level"}, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
 		if status >= 500 || status < 400 && forbidden {
 			t.Fatalf("status %d: %s", status, content)
 		}

@@ -80,6 +80,7 @@ function serviceFindings({ status, fleet }, reported) {
   }
   for (const warning of status.redis?.warnings ?? []) findings.push({ tone: "warning", subject: "Redis", summary: "Its memory settings are unsafe", details: [warning] })
   if (!reported.some(({ code }) => REDIS_FULL.includes(code))) findings.push(...memoryFindings())
+  if (status.vanished) findings.push({ tone: "warning", subject: link("instances", "Instances"), summary: "Invalidations may be lost", details: [status.vanished] })
   const digests = new Set(fleet.instances?.map((instance) => instance.configDigest).filter(Boolean))
   if (digests.size > 1) findings.push({ tone: "warning", subject: link("instances", "Instances"), summary: `${digests.size} different configurations are running` })
   const followers = [

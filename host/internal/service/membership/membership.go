@@ -1,176 +1,250 @@
-// Package membership repairs the loss of an instance that ends with queued invalidations and is not replaced,
-// as when its node is drained during a Redis outage (I46 in docs/internals/invariants.md):
+// Package membership finds the instances that have vanished, and so may have lost queued invalidations. Nobody
+// knows whether they had any, so by default that causes only a warning (I46 in docs/internals/invariants.md):
 //
 //  1. Each instance renews a line in Redis, and removes it when it has ended with an empty queue.
-//  2. An instance that has seen an outage sets a deadline for all that were renewing before it. One that
-//     ends with a queue sets its own deadline, if it can.
-//  3. A renewal removes the deadline. So does the next instance that uses the same directory, because it
-//     delivers the saved queue.
-//  4. The instance that finds a deadline passed sweeps its caches, and so do those with another configuration.
-//  5. A new primary may lack writes that only their instance remembered. A replacement therefore sweeps if the
-//     primaries are not its predecessor's. Any instance counts it as an outage if they are not those of its own line,
-//     or of the newest line if it has none. So it does if its own line lacks a renewal.
-//
-// A crash without an outage causes no sweep, unless Options.SuspectAll is set.
+//  2. One that has saved its queue, or cannot reach Redis, leaves a marker in its directory. The next instance there
+//     delivers the queue, and removes the line unless Redis's primaries have changed.
+//  3. An instance has vanished if its line stays the same during three successive renewals of another.
+//  4. Its line is removed after a sweep, or else after a day.
 package membership
 
 import (
 	"cmp"
 	"context"
-	_ "embed"
+	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/internal/wait"
-	"github.com/cocache/cocache/runtime/l1"
 )
 
 const (
 	renewInterval = 10 * time.Second
-	// grace is how long an instance or its replacement has to renew after an outage.
-	grace = 3 * renewInterval
-	// retention is how long the line of an instance that has crashed is kept, and so the longest outage.
-	retention = 7 * 24 * time.Hour
-	// A new instance looks for Redis every joinInterval, and counts a wait of joinPatience as an outage.
+	// maxMissed is how many renewals an instance misses before it has vanished.
+	maxMissed = 3
+	// warningLifetime counts from the last renewal of the vanished instance.
+	warningLifetime = 24 * time.Hour
+	// maxNames is how many instances a warning names.
+	maxNames = 5
+	// joinInterval is how often a new instance looks for Redis.
 	joinInterval = 50 * time.Millisecond
-	joinPatience = time.Second
-	// These bound the delay that an unreachable Redis adds to a shutdown.
-	verifyTimeout = time.Second
-	leaveTimeout  = 200 * time.Millisecond
+	// leaveTimeout bounds the delay that a slow Redis adds to a shutdown.
+	leaveTimeout = time.Second
 
-	// markerSuffix ends the name of the file by which an instance asks to be replaced. The file has markerVersion
-	// and the digest of the instance's primaries.
-	markerSuffix  = ".stopped"
-	markerVersion = "v1 "
-	// none is the script's word for no instance, no renewal and no primaries.
-	none = "0"
+	problem = "an instance has vanished, and any invalidations that it had queued are lost"
+	remedy  = "if old values are served, run: cocache-run invalidate-all --all-namespaces"
 )
-
-// The actions of the script.
-const (
-	renew   = "renew"
-	leave   = "leave"   // with an empty queue
-	abandon = "abandon" // with a queue
-)
-
-//go:embed renew.lua
-var renewSource string
-
-var renewScript = l1.NewRecordScript("membership", renewSource)
 
 // Redis is implemented by *l1.Client.
 type Redis interface {
 	records.Redis
-	Outages() uint64
 	Primaries() (digest string)
+	ForceSweep(ctx context.Context)
 	VerifyPrimaries(ctx context.Context) (allAnswer bool)
-	SweepAll(ctx context.Context) (swept bool)
 }
 
-// Options are all required, except SuspectAll.
+// Options are all required, except Sweep.
 type Options struct {
-	ID    string // alphanumeric
+	Self  func() roster.Instance
 	Redis Redis
-	// ConfigDigest returns a word that is equal on instances with the same namespaces.
-	ConfigDigest func() string
 	// Dir returns the directory of the saved queues, or "".
 	Dir func() string
-	// SuspectAll treats every instance that stops renewing as if there had been an outage.
-	SuspectAll bool
-	Log        *slog.Logger
+	// Sweep makes every vanished instance cause a sweep.
+	Sweep bool
+	Log   *slog.Logger
 }
 
-// Member is this instance. A nil Member does nothing.
+// Member is this instance. A nil Member does nothing, and must not be asked to SweepAll.
 type Member struct {
-	opts    Options
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	opts     Options
+	cancel   context.CancelFunc
+	running  sync.WaitGroup
+	isListed bool // belongs to the goroutine that renews, and then to Leave
 
-	// The rest belongs to the goroutine that renews, and then to Leave.
-	replaced  []marker // that this instance has taken, and whose lines it has yet to remove
-	primaries string   // their latest digest while the caches were open
-	renewed   string   // Redis's time at the last renewal
-	outages   uint64   // their count before it
-	failed    bool     // the last attempt
-	swept     string   // the vanished instance for which the caches were swept after it
+	mu    sync.Mutex
+	peers map[string]peer // guarded by mu; by ID
 }
 
-type marker struct{ id, primaries string }
+// peer is another instance that has a line.
+type peer struct {
+	line
+	missed      int // how many successive renewals of this instance have found the line unchanged
+	hasVanished bool
+}
 
-// Join starts to renew. The saved queues must have been restored. The caller must call Leave.
-func Join(o Options) *Member {
-	ctx, cancel := context.WithCancel(context.Background())
-	m := &Member{opts: o, cancel: cancel, renewed: none, swept: none}
+// New returns a Member that has yet to Start. The caller must call Leave.
+func New(o Options) *Member { return &Member{opts: o, cancel: func() {}} }
+
+// Start begins to renew. The namespaces must be open, and the saved queues restored.
+func (m *Member) Start() {
+	if m == nil {
+		return
+	}
+	var ctx context.Context
+	ctx, m.cancel = context.WithCancel(context.Background())
 	m.running.Go(func() {
-		defer m.readPrimaries()
-		m.takeMarkers()
-		for began := time.Now(); !m.readPrimaries() && wait.Sleep(ctx, joinInterval); {
-			m.failed = time.Since(began) >= joinPatience
+		for m.opts.Redis.Primaries() == "" && ctx.Err() == nil {
+			wait.Sleep(ctx, joinInterval)
 		}
 		for ; ctx.Err() == nil; wait.Sleep(ctx, renewInterval) {
 			m.renew(ctx)
 		}
 	})
-	return m
-}
-
-func (m *Member) readPrimaries() (isKnown bool) {
-	digest := m.opts.Redis.Primaries()
-	m.primaries = cmp.Or(digest, none)
-	return digest != ""
 }
 
 func (m *Member) renew(ctx context.Context) {
-	m.takeMarkers()
-	m.readPrimaries()
-	vanished, err := m.send(ctx, renew)
-	if err != nil {
-		return // the status reports the state of Redis
+	self, dir := m.opts.Self(), m.opts.Dir()
+	own := line{id: self.ID, host: self.Host, config: self.ConfigDigest, primaries: m.opts.Redis.Primaries(), renewed: time.Now().Unix()}
+	stopped := readMarkers(dir)
+	lines, err := m.update(ctx, own.encode(), own.id)
+	if err != nil { // the status reports the state of Redis
+		m.forgiveMisses()
+		return
 	}
-	m.swept = vanished // the next renewal confirms it
+	m.isListed = true
+
+	peers, vanished := m.observe(lines)
 	switch {
-	case vanished == none:
-	case m.opts.Redis.SweepAll(ctx):
-		m.opts.Log.Warn("Redis may lack the invalidations of an instance that has ended; sweeping caches", "vanished", vanished)
+	case len(vanished) == 0:
+	case m.opts.Sweep:
+		m.opts.Redis.ForceSweep(ctx)
+		m.opts.Log.Warn(problem+"; sweeping caches", "vanished", joinNames(vanished))
 	default:
-		m.opts.Log.Warn("Redis may lack the invalidations of an instance that has ended; run invalidate-all, "+
-			"because redis.after-failover: repeat prevents a sweep", "vanished", vanished)
+		m.opts.Log.Warn(problem+"; "+remedy, "vanished", joinNames(vanished))
+	}
+
+	var settled []peer
+	for _, p := range peers {
+		// Another primary may lack writes that only the stopped instance remembered.
+		hasSamePrimaries := p.primaries == own.primaries && own.primaries != "unknown"
+		if slices.Contains(stopped, p.id) && hasSamePrimaries || m.isObsolete(p, own) {
+			settled = append(settled, p)
+		}
+	}
+	if len(settled) > 0 {
+		_ = m.remove(ctx, settled) // the next renewal tries again
+	}
+	for _, id := range stopped {
+		if !slices.ContainsFunc(peers, func(p peer) bool { return p.id == id }) {
+			_ = os.Remove(filepath.Join(dir, id+markerSuffix)) // likewise
+		}
 	}
 }
 
-// send runs the script, and returns the instance for which this one must sweep.
-func (m *Member) send(ctx context.Context, action string) (vanished string, _ error) {
-	outages := m.opts.Redis.Outages()
-	lastBeforeOutage := ""
-	if m.failed || outages != m.outages || m.opts.SuspectAll {
-		lastBeforeOutage = m.renewed
+// forgiveMisses gives the others time to return after an outage.
+func (m *Member) forgiveMisses() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for id, p := range m.peers {
+		p.missed = 0
+		m.peers[id] = p
 	}
-	args := []string{m.opts.ID, m.opts.ConfigDigest(), m.primaries, action, m.swept, lastBeforeOutage,
-		seconds(grace), seconds(retention)}
-	for _, old := range m.replaced {
-		args = append(args, old.id, old.primaries)
+}
+
+// observe compares the lines with those of the previous renewal. It returns all peers, and those that have just vanished.
+func (m *Member) observe(lines []string) (all, vanished []peer) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	previous := m.peers
+	m.peers = make(map[string]peer, len(lines))
+	for _, text := range lines {
+		p := peer{line: decodeLine(text)}
+		if old, isKnown := previous[p.id]; isKnown && old.renewed == p.renewed {
+			p = old
+			p.missed++
+		}
+		if p.missed >= maxMissed && !p.hasVanished {
+			p.hasVanished = true
+			vanished = append(vanished, p)
+		}
+		m.peers[p.id] = p
+		all = append(all, p)
 	}
-	reply, err := m.opts.Redis.Eval(ctx, renewScript, records.Members.Key(), args...)
-	if err == nil && len(reply) != 2 {
-		err = fmt.Errorf("update the membership: unexpected reply %q", reply)
+	return all, vanished
+}
+
+// isObsolete reports whether the line of a vanished instance is no longer needed.
+func (m *Member) isObsolete(p peer, own line) bool {
+	switch {
+	case !p.hasVanished:
+		return false
+	case m.opts.Sweep: // with another configuration, it may have had namespaces that only others can sweep
+		return p.config == own.config || p.missed >= 2*maxMissed
 	}
-	if err != nil {
-		m.failed = m.failed || ctx.Err() == nil
-		return "", err
+	return own.renewed-p.renewed > int64(warningLifetime.Seconds())
+}
+
+// remove deletes lines, but only after any sweep that was started for them has run.
+func (m *Member) remove(ctx context.Context, peers []peer) error {
+	if !m.opts.Redis.VerifyPrimaries(ctx) {
+		return errors.New("a primary does not answer")
 	}
-	m.failed = false
-	m.replaced = nil
-	m.outages = outages
-	m.renewed = reply[0]
-	return reply[1], nil
+	var ids []string
+	for _, p := range peers {
+		ids = append(ids, p.id)
+	}
+	if _, err := m.update(ctx, "", ids...); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, id := range ids {
+		delete(m.peers, id)
+	}
+	return nil
+}
+
+// SweepAll sweeps the caches of all tenants and of this instance's configuration, and ends the Warning.
+// After an error, the instance keeps trying to sweep, but the warning stays.
+func (m *Member) SweepAll(ctx context.Context) error {
+	vanished := m.vanished()
+	m.opts.Redis.ForceSweep(ctx)
+	return m.remove(ctx, vanished)
+}
+
+// Warning names the vanished instances and the remedy. It is "" if there are none, or if they have caused a sweep.
+func (m *Member) Warning() string {
+	if m == nil || m.opts.Sweep {
+		return ""
+	}
+	vanished := m.vanished()
+	if len(vanished) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s: %s; %s", problem, joinNames(vanished), remedy)
+}
+
+func (m *Member) vanished() (found []peer) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, p := range m.peers {
+		if p.hasVanished {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// joinNames sorts the peers, and lists those that have renewed last.
+func joinNames(peers []peer) string {
+	slices.SortFunc(peers, func(a, b peer) int { return cmp.Or(cmp.Compare(b.renewed, a.renewed), cmp.Compare(a.id, b.id)) })
+	var names []string
+	for _, p := range peers[:min(len(peers), maxNames)] {
+		name := strings.TrimPrefix(p.host+"/"+p.id, "/")
+		names = append(names, name+" at "+time.Unix(p.renewed, 0).UTC().Format(time.RFC3339))
+	}
+	if excess := len(peers) - maxNames; excess > 0 {
+		names = append(names, fmt.Sprintf("and %d more", excess))
+	}
+	return strings.Join(names, ", ")
 }
 
 // Queue says what became of the invalidations that were queued when an instance began to end.
@@ -197,50 +271,15 @@ func (m *Member) Leave(q Queue) {
 		return
 	}
 	m.Stop()
-	if m.renewed != none && !m.hasSamePrimaries() {
-		q = max(q, Saved) // Redis may lose what it has accepted, and closed caches cannot repair that
-	}
-	action := leave
-	if q != Delivered {
-		action = abandon
-	}
-	m.swept = none // the closing may have interrupted it
-	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
-	defer cancel()
-	_, err := m.send(ctx, action)
-	dir := m.opts.Dir()
-	if dir == "" || q == Lost {
-		return
-	}
-	stopped := m.replaced
-	if q == Saved || err != nil && m.renewed != none {
-		stopped = append(stopped, marker{m.opts.ID, m.primaries})
-	}
-	for _, old := range stopped {
-		_ = records.WriteFile(dir, old.id+markerSuffix, []byte(markerVersion+old.primaries)) // without it, the others sweep
-	}
-}
-
-func (m *Member) hasSamePrimaries() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), verifyTimeout)
-	defer cancel()
-	return m.opts.Redis.VerifyPrimaries(ctx) && m.opts.Redis.Primaries() == m.primaries
-}
-
-// takeMarkers removes the markers at once, so that none is left if this instance crashes with a queue of its own.
-func (m *Member) takeMarkers() {
-	dir := m.opts.Dir()
-	if dir == "" {
-		return
-	}
-	names, _ := fs.Glob(os.DirFS(dir), "*"+markerSuffix) // the pattern is valid
-	for _, name := range names {
-		content, _ := os.ReadFile(filepath.Join(dir, name)) // anything but the current digest causes a sweep
-		if os.Remove(filepath.Join(dir, name)) == nil {
-			primaries := strings.TrimPrefix(string(content), markerVersion)
-			m.replaced = append(m.replaced, marker{strings.TrimSuffix(name, markerSuffix), primaries})
+	id := m.opts.Self().ID
+	if q == Delivered {
+		ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+		defer cancel()
+		if _, err := m.update(ctx, "", id); err == nil {
+			return
 		}
 	}
+	if dir := m.opts.Dir(); dir != "" && m.isListed && q != Lost {
+		_ = records.WriteFile(dir, id+markerSuffix, []byte(markerContent)) // without it, this instance vanishes
+	}
 }
-
-func seconds(d time.Duration) string { return strconv.Itoa(int(d.Seconds())) }

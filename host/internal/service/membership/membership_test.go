@@ -1,26 +1,28 @@
 package membership_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/membership"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/tests/capture"
 )
 
 const (
-	// settled exceeds the grace period and the renewals before and after it.
-	settled    = 70 * time.Second
+	// settled exceeds the time in which an instance vanishes.
+	settled    = 45 * time.Second
 	longOutage = 3 * time.Minute
 )
 
@@ -29,78 +31,70 @@ type fleet struct {
 	redis       *l1.Client
 	isDown      atomic.Bool
 	isShardDown atomic.Bool // another than that of the lines
-	failovers   atomic.Int64
-	suspectAll  bool
-	config      string // of the instances that start
-	primaries   string // replaces their digest
+	primaries   atomic.Value
+
+	// The settings of the instances that start.
+	sweep  bool
+	config string
 }
 
-func withFleet(t *testing.T, test func(f *fleet)) {
+func withFleet(t *testing.T, sweep bool, test func(f *fleet)) {
 	synctest.Test(t, func(t *testing.T) {
 		server := embedded.New()
 		defer server.Close()
 		redis := l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: server.Dial})
 		defer redis.Close()
-		test(&fleet{T: t, redis: redis})
+		f := &fleet{T: t, redis: redis, sweep: sweep}
+		f.primaries.Store("first")
+		test(f)
 	})
+}
+
+// inBothModes runs a test with the default and with Options.Sweep.
+func inBothModes(t *testing.T, name string, test func(f *fleet)) {
+	t.Run(name, func(t *testing.T) { withFleet(t, false, test) })
+	t.Run(name+" with sweep", func(t *testing.T) { withFleet(t, true, test) })
 }
 
 // instance has a connection of its own, which can fail.
 type instance struct {
 	*membership.Member
-	fleet                  *fleet
-	isCutOff, losesReplies atomic.Bool
-	outages                atomic.Uint64
-	sweeps                 atomic.Int64
-	primaries              string // when it last reached Redis
+	fleet    *fleet
+	isCutOff atomic.Bool
+	sweeps   atomic.Int64
+	log      capture.Buffer
 }
 
 func (f *fleet) start(id, dir string) *instance {
-	in, config := &instance{fleet: f}, f.config
-	in.Member = membership.Join(membership.Options{
-		ID: id, Redis: in, Dir: func() string { return dir }, ConfigDigest: func() string { return config },
-		SuspectAll: f.suspectAll, Log: slog.New(slog.DiscardHandler),
+	in, self := &instance{fleet: f}, roster.Instance{ID: id, Host: "host", ConfigDigest: f.config}
+	in.Member = membership.New(membership.Options{
+		Self: func() roster.Instance { return self }, Redis: in, Dir: func() string { return dir },
+		Sweep: f.sweep, Log: slog.New(slog.NewTextHandler(&in.log, nil)),
 	})
-	f.Cleanup(in.crash)
+	in.Start()
+	f.Cleanup(in.Stop)
 	time.Sleep(time.Second) // the instances renew in turn
 	return in
 }
+
+func (in *instance) isConnected() bool { return !in.isCutOff.Load() && !in.fleet.isDown.Load() }
 
 func (in *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {
 	if !in.isConnected() {
 		return nil, errors.New("connection refused")
 	}
-	reply, err := in.fleet.redis.Eval(ctx, s, key, args...)
-	if in.losesReplies.Load() {
-		return nil, errors.New("timeout")
-	}
-	return reply, err
+	return in.fleet.redis.Eval(ctx, s, key, args...)
 }
 
-func (in *instance) Outages() uint64 { return in.outages.Load() }
-
-func (in *instance) isConnected() bool { return !in.isCutOff.Load() && !in.fleet.isDown.Load() }
-
-func (in *instance) Primaries() string {
-	if in.isConnected() {
-		in.primaries = cmp.Or(in.fleet.primaries, fmt.Sprint("p", in.fleet.failovers.Load()))
-	}
-	return in.primaries
-}
+func (in *instance) Primaries() string { return in.fleet.primaries.Load().(string) }
 
 func (in *instance) VerifyPrimaries(context.Context) bool {
 	return in.isConnected() && !in.fleet.isShardDown.Load()
 }
 
-func (in *instance) SweepAll(context.Context) bool {
-	in.sweeps.Add(1)
-	return true
-}
+func (in *instance) ForceSweep(context.Context) { in.sweeps.Add(1) }
 
-func (in *instance) crash() {
-	in.isCutOff.Store(true)
-	in.Leave(membership.Lost)
-}
+func (in *instance) crash() { in.Stop() }
 
 func (f *fleet) outage(length time.Duration, during func()) {
 	f.isDown.Store(true)
@@ -111,7 +105,6 @@ func (f *fleet) outage(length time.Duration, during func()) {
 
 func (f *fleet) wantSweeps(want int64, instances ...*instance) {
 	f.Helper()
-	time.Sleep(settled)
 	var got int64
 	for _, in := range instances {
 		got += in.sweeps.Load()
@@ -121,300 +114,220 @@ func (f *fleet) wantSweeps(want int64, instances ...*instance) {
 	}
 }
 
-func TestOthersSweepUnlessAnInstanceIsReplaced(t *testing.T) {
-	for name, c := range map[string]struct {
-		queue      membership.Queue
-		isReplaced bool
-		sweeps     int64
-	}{
-		"saved and replaced": {membership.Saved, true, 0},
-		"empty and replaced": {membership.Delivered, true, 0},
-		"lost and replaced":  {membership.Lost, true, 1},
-		"saved":              {membership.Saved, false, 1},
-		"empty":              {membership.Delivered, false, 1}, // the others cannot know that
-	} {
-		for _, length := range []time.Duration{15 * time.Second, longOutage} {
-			t.Run(name+" in "+length.String(), func(t *testing.T) {
-				withFleet(t, func(f *fleet) {
-					dir := f.TempDir()
-					others := []*instance{f.start("a", f.TempDir()), f.start("b", "")}
-					leaving := f.start("c", dir)
-					f.outage(length, func() {
-						leaving.Leave(c.queue)
-						if c.isReplaced {
-							f.start("d", dir).Leave(min(c.queue, membership.Saved))
-							others = append(others, f.start("e", dir))
-						}
-					})
-					f.wantSweeps(c.sweeps, others...)
-					f.wantSweeps(c.sweeps, others...) // and never again
-					if files, _ := os.ReadDir(dir); c.isReplaced && len(files) > 0 {
-						f.Errorf("the directory still has %v", files)
-					}
-				})
-			})
+// wantNothing waits, and checks that no instance has warned or swept.
+func (f *fleet) wantNothing(instances ...*instance) {
+	f.Helper()
+	time.Sleep(settled)
+	f.wantSweeps(0, instances...)
+	for _, in := range instances {
+		if said := in.Warning() + in.log.String(); said != "" {
+			f.Errorf("an instance warns: %s", said)
 		}
 	}
 }
 
-func TestOutageAloneCausesNoSweep(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		a, b := f.start("a", ""), f.start("b", "")
-		f.start("crashed", "").crash()
-		f.start("stopped", "").Leave(membership.Delivered)
-		f.wantSweeps(0, a, b)
-		leaving := f.start("c", "")
-		f.outage(longOutage, func() {})
-		leaving.Leave(membership.Delivered)
-		f.wantSweeps(0, a, b)
-	})
-}
-
-func TestNoLineStaysForever(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		key := records.Members.Key()
-		if err := records.Setter("set", 0)(f.Context(), f.redis, key, "v1 crashed config p0 1 0 0"); err != nil {
-			f.Fatal(err)
+// wantVanished waits, and checks that one instance has swept, or else that each has warned once.
+func (f *fleet) wantVanished(name string, instances ...*instance) {
+	f.Helper()
+	time.Sleep(settled)
+	if f.sweep {
+		f.wantSweeps(1, instances...)
+		return
+	}
+	f.wantSweeps(0, instances...)
+	for _, in := range instances {
+		for _, said := range []string{in.Warning(), in.log.String()} {
+			if strings.Count(said, name+" at ") != 1 || !strings.Contains(said, "invalidate-all --all-namespaces") {
+				f.Errorf("the warning %q does not name %s once, and the command", said, name)
+			}
 		}
-		f.start("a", "").Leave(membership.Delivered)
-		if stored, err := records.Getter("get")(f.Context(), f.redis, key); stored != "" || err != nil {
-			f.Errorf("Redis still has %q, %v", stored, err)
-		}
-	})
+	}
 }
 
-func TestOutageBetweenTwoRenewalsCounts(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		a := f.start("a", "")
-		f.start("b", "").crash()
-		a.outages.Add(1)
-		f.wantSweeps(1, a)
-	})
-}
-
-func TestInstanceThatStartsInAnOutageSweeps(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		only := f.start("a", f.TempDir())
-		var next *instance
-		f.outage(longOutage, func() {
-			only.Leave(membership.Saved)
-			time.Sleep(longOutage)
-			next = f.start("b", f.TempDir())
+func TestCrashCausesASweepOnlyOnRequest(t *testing.T) {
+	for name, after := range map[string]func(*fleet){
+		"alone":           func(*fleet) {},
+		"before outage":   func(f *fleet) { f.outage(longOutage, func() {}) },
+		"before failover": func(f *fleet) { f.primaries.Store("second") },
+	} {
+		inBothModes(t, name, func(f *fleet) {
+			a, b := f.start("a", ""), f.start("b", "")
+			f.start("c", "").crash()
+			after(f)
+			f.wantVanished("host/c", a, b)
+			f.wantVanished("host/c", a, b) // and not again
 		})
-		f.wantSweeps(1, next)
+	}
+	inBothModes(t, "of the only instance", func(f *fleet) {
+		dir := f.TempDir()
+		f.start("a", dir).crash()
+		time.Sleep(longOutage)
+		f.wantVanished("host/a", f.start("b", dir))
 	})
 }
 
-func TestInstanceThatReachesOnlyItsLineAsksForASweep(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		a := f.start("a", "")
-		f.start("b", f.TempDir()).Leave(membership.Saved) // another shard of a cluster is down
-		f.wantSweeps(1, a)
+func TestOrderlyStopsAndOutagesCauseNothing(t *testing.T) {
+	inBothModes(t, "stops", func(f *fleet) {
+		old := f.start("a", "")
+		next := f.start("b", "")
+		f.primaries.Store("second")
+		old.Leave(membership.Delivered)
+		f.wantNothing(old, next)
 	})
-}
-
-func TestSuspectAllNeedsNoOutage(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		f.suspectAll = true
-		a, b := f.start("a", ""), f.start("b", f.TempDir())
-		f.start("c", "").Leave(membership.Delivered)
-		f.wantSweeps(0, a, b)
+	inBothModes(t, "slow reconnection", func(f *fleet) {
+		a, b := f.start("a", ""), f.start("b", "")
 		b.isCutOff.Store(true)
-		b.Leave(membership.Saved)
-		f.wantSweeps(1, a)
+		time.Sleep(25 * time.Second)
+		f.outage(longOutage, func() {})
+		time.Sleep(10 * time.Second)
+		b.isCutOff.Store(false)
+		f.wantNothing(a, b)
 	})
 }
 
-func TestLostRepliesLoseNoSweep(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		a, b := f.start("a", ""), f.start("b", "")
-		f.outage(longOutage, func() {
-			b.crash()
-			a.losesReplies.Store(true)
+func TestStopDuringAnOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		queue      membership.Queue
+		isReplaced bool
+		primaries  [2]string // before and after the outage
+		vanishes   bool
+	}{
+		"saved and replaced":   {queue: membership.Saved, isReplaced: true, primaries: [2]string{"p", "p"}},
+		"empty and replaced":   {queue: membership.Delivered, isReplaced: true, primaries: [2]string{"p", "p"}},
+		"lost and replaced":    {queue: membership.Lost, isReplaced: true, primaries: [2]string{"p", "p"}, vanishes: true},
+		"saved":                {queue: membership.Saved, primaries: [2]string{"p", "p"}, vanishes: true},
+		"empty":                {queue: membership.Delivered, primaries: [2]string{"p", "p"}, vanishes: true},
+		"another primary":      {queue: membership.Delivered, isReplaced: true, primaries: [2]string{"p", "q"}, vanishes: true},
+		"unidentified primary": {queue: membership.Delivered, isReplaced: true, primaries: [2]string{"unknown", "unknown"}, vanishes: true},
+	} {
+		inBothModes(t, name, func(f *fleet) {
+			dir := f.TempDir()
+			f.primaries.Store(c.primaries[0])
+			others := []*instance{f.start("a", f.TempDir())}
+			leaving := f.start("b", dir)
+			f.outage(longOutage, func() {
+				leaving.Leave(c.queue)
+				f.primaries.Store(c.primaries[1])
+				if c.isReplaced {
+					f.start("c", dir).Leave(membership.Delivered)
+					others = append(others, f.start("d", dir))
+				}
+			})
+			if c.vanishes {
+				f.wantVanished("host/b", others...)
+				return
+			}
+			f.wantNothing(others...)
+			if files, _ := os.ReadDir(dir); len(files) > 0 {
+				f.Errorf("the directory still has %v", files)
+			}
 		})
-		f.wantSweeps(0, a)
-		a.losesReplies.Store(false)
-		f.wantSweeps(1, a)
+	}
+}
+
+// Another shard of a cluster has refused the queue.
+func TestInstanceThatLeavesAQueueVanishes(t *testing.T) {
+	inBothModes(t, "saved", func(f *fleet) {
+		a := f.start("a", "")
+		f.start("b", f.TempDir()).Leave(membership.Saved)
+		f.wantVanished("host/b", a)
 	})
 }
 
-func TestSweepIsLeftToTheNextInstance(t *testing.T) {
-	withFleet(t, func(f *fleet) {
+func TestLineOfTheEarlierReleaseVanishes(t *testing.T) {
+	inBothModes(t, "crash", func(f *fleet) {
+		f.storeOldLine(0)
+		f.wantVanished("old", f.start("a", ""))
+	})
+}
+
+// storeOldLine stores the line of the instance "old" as release 0.6.0 does.
+func (f *fleet) storeOldLine(age time.Duration) {
+	line := fmt.Sprintf("v1 old config first %d 0 0", time.Now().Add(-age).Unix())
+	if err := records.Setter("set", 0)(f.Context(), f.redis, records.Members.Key(), line); err != nil {
+		f.Fatal(err)
+	}
+}
+
+func TestWarningLastsForADay(t *testing.T) {
+	withFleet(t, false, func(f *fleet) {
+		f.storeOldLine(24*time.Hour - time.Minute)
 		a := f.start("a", "")
-		f.start("b", "").Leave(membership.Lost)
-		a.isCutOff.Store(true)
-		f.wantSweeps(0, a)
-		a.isCutOff.Store(false)
-		a.Leave(membership.Delivered) // it finds that the deadline has passed
-		f.wantSweeps(1, f.start("c", ""))
+		f.wantVanished("old", a)
+		time.Sleep(settled)
+		if warning := a.Warning(); warning != "" {
+			f.Errorf("the warning stays: %s", warning)
+		}
+		f.wantNothing(f.start("b", ""))
 	})
 }
 
 func TestUnconfirmedSweepIsRepeated(t *testing.T) {
-	for name, end := range map[string]func(*instance){
-		"crash":    (*instance).crash,
-		"shutdown": func(in *instance) { in.Leave(membership.Delivered) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			withFleet(t, func(f *fleet) {
-				a := f.start("a", "")
-				f.start("b", "").Leave(membership.Lost)
-				for range settled / time.Second {
-					if a.sweeps.Load() == 0 {
-						time.Sleep(time.Second)
-					}
-				}
-				end(a)
-				f.wantSweeps(2, a, f.start("c", ""))
-			})
-		})
-	}
+	withFleet(t, true, func(f *fleet) {
+		a := f.start("a", "")
+		f.start("b", "").crash()
+		f.isShardDown.Store(true)
+		time.Sleep(longOutage)
+		f.wantSweeps(1, a)
+		a.Leave(membership.Delivered)
+		f.isShardDown.Store(false)
+		f.wantVanished("host/b", f.start("c", ""))
+	})
 }
 
 func TestInstanceWithOtherNamespacesSweepsToo(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		a := f.start("a", "")
-		f.config = "other"
+	withFleet(t, true, func(f *fleet) {
+		crashing := f.start("a", "")
+		f.config = "second"
 		b := f.start("b", "")
-		f.start("c", "").Leave(membership.Lost)
-		f.wantSweeps(1, a)
-		f.wantSweeps(1, b)
+		f.config = "third"
+		c := f.start("c", "")
+		crashing.crash()
+		f.wantVanished("host/a", b)
+		f.wantVanished("host/a", c)
+		f.wantNothing(f.start("d", ""))
 	})
 }
 
-func TestReplacementKnowsOfTheOutage(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		dir := f.TempDir()
-		a, b := f.start("a", dir), f.start("b", f.TempDir())
-		f.outage(time.Second, func() {
-			a.Leave(membership.Delivered)
-			b.Leave(membership.Saved)
-		})
-		f.wantSweeps(1, f.start("c", dir))
-	})
-}
-
-func TestReplacementThatCrashesReplacesNobody(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		dir := f.TempDir()
-		a := f.start("a", dir)
-		var last *instance
-		f.outage(longOutage, func() {
-			a.Leave(membership.Delivered)
-			f.start("b", dir).crash()
-			last = f.start("c", dir)
-		})
-		f.wantSweeps(1, last)
-	})
-}
-
-// Only the stopped instance knew which invalidations the new primary may lack.
-func TestNextInstanceSweepsIfThePrimaryHasChanged(t *testing.T) {
-	for name, stop := range map[string]func(*fleet, *instance){
-		"outage": func(f *fleet, in *instance) {
-			f.outage(time.Second, func() { in.Leave(membership.Delivered) })
-			f.failovers.Add(1)
-		},
-		"outage of a shard": func(f *fleet, in *instance) {
+func TestWarningEnds(t *testing.T) {
+	for name, end := range map[string]func(f *fleet, a, cutOff *instance){
+		"after a return": func(_ *fleet, _, cutOff *instance) { cutOff.isCutOff.Store(false) },
+		"after a sweep": func(f *fleet, a, _ *instance) {
 			f.isShardDown.Store(true)
-			in.Leave(membership.Delivered)
+			if err := a.SweepAll(f.Context()); err == nil || a.Warning() == "" {
+				f.Error("a sweep that was not confirmed counts as done")
+			}
 			f.isShardDown.Store(false)
-			f.failovers.Add(1)
-		},
-		"failover after the caches have closed": func(f *fleet, in *instance) {
-			in.Stop()
-			f.failovers.Add(1)
-			in.Leave(membership.Delivered)
+			if err := a.SweepAll(f.Context()); err != nil || a.Warning() != "" {
+				f.Errorf("the sweep returns %v, and leaves the warning %q", err, a.Warning())
+			}
+			f.wantSweeps(2, a)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withFleet(t, func(f *fleet) {
-				dir := f.TempDir()
-				stop(f, f.start("a", dir))
-				f.outage(time.Second, func() { f.start("b", dir).Leave(membership.Delivered) })
-				next := f.start("c", dir)
-				if next.sweeps.Load() != 1 {
-					f.Error("the replacement has not swept at once")
+			withFleet(t, false, func(f *fleet) {
+				a, cutOff := f.start("a", ""), f.start("b", "")
+				cutOff.isCutOff.Store(true)
+				f.wantVanished("host/b", a)
+				end(f, a, cutOff)
+				f.wantNothing(f.start("c", ""))
+				if warning := a.Warning(); warning != "" {
+					f.Errorf("the warning stays: %s", warning)
 				}
-				f.wantSweeps(1, next)
-			})
-			withFleet(t, func(f *fleet) {
-				stop(f, f.start("a", ""))
-				f.wantSweeps(1, f.start("b", ""))
 			})
 		})
 	}
 }
 
-func TestObservedFailoverCausesNoSweep(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		dir := f.TempDir()
-		a := f.start("a", dir)
-		f.start("crashed", "").crash()
-		time.Sleep(settled)
-		f.failovers.Add(1)
-		f.wantSweeps(0, a)
-		b := f.start("b", "")
-		f.failovers.Add(1)
-		a.Leave(membership.Delivered)
-		f.wantSweeps(0, b, f.start("c", dir))
-	})
-}
-
-func TestReplacementSweepsIfRedisDoesNotIdentifyItself(t *testing.T) {
-	withFleet(t, func(f *fleet) {
-		f.primaries = "unknown"
-		dir := f.TempDir()
-		f.start("a", dir).Leave(membership.Delivered)
-		b := f.start("b", dir)
-		f.wantSweeps(0, b)
-		f.outage(time.Second, func() { b.Leave(membership.Delivered) })
-		f.wantSweeps(1, f.start("c", dir))
-	})
-}
-
-// snapshot returns a function that makes Redis lose all later changes of the lines.
-func (f *fleet) snapshot() (restore func()) {
-	key := records.Members.Key()
-	lines, err := records.Getter("get")(f.Context(), f.redis, key)
-	if err != nil {
-		f.Fatal(err)
-	}
-	return func() {
-		if err := records.Setter("set", 0)(f.Context(), f.redis, key, lines); err != nil {
-			f.Fatal(err)
+func TestWarningNamesTheLatestInstances(t *testing.T) {
+	withFleet(t, false, func(f *fleet) {
+		for i := range 7 {
+			f.start(fmt.Sprint("i", i), "").crash()
 		}
-	}
-}
-
-func TestOthersSweepIfAReplicaLacksTheEndOfAnInstance(t *testing.T) {
-	for _, lag := range []time.Duration{time.Second, 25 * time.Second, 55 * time.Second} {
-		for _, detection := range []time.Duration{0, 10 * time.Second} { // a renewal can precede it
-			t.Run(fmt.Sprint("lag ", lag, " detected after ", detection), func(t *testing.T) {
-				withFleet(t, func(f *fleet) {
-					a, writer := f.start("a", ""), f.start("b", "")
-					restore := f.snapshot()
-					writer.Leave(membership.Delivered)
-					time.Sleep(lag)
-					restore()
-					time.Sleep(detection)
-					f.failovers.Add(1)
-					f.wantSweeps(1, a)
-				})
-			})
+		a := f.start("a", "")
+		f.wantVanished("host/i6", a)
+		if warning := a.Warning(); !strings.Contains(warning, "host/i2 at 2000-01-01T00:00:02Z, and 2 more;") {
+			f.Errorf("the warning is %q", warning)
 		}
-		t.Run(fmt.Sprint("lag ", lag, " in a restart"), func(t *testing.T) {
-			withFleet(t, func(f *fleet) {
-				writer := f.start("a", "")
-				restore := f.snapshot()
-				writer.Leave(membership.Delivered)
-				next := f.start("b", "")
-				time.Sleep(lag)
-				restore()
-				next.outages.Add(1)
-				f.failovers.Add(1)
-				f.wantSweeps(1, next)
-			})
-		})
-	}
+	})
 }

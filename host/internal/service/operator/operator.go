@@ -5,6 +5,7 @@ package operator
 import (
 	"context"
 	"errors"
+	"net/http"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/host/admin"
@@ -20,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/internal/service/backend"
 	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
+	"github.com/cocache/cocache/host/internal/service/membership"
 	"github.com/cocache/cocache/host/internal/service/reload"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants"
@@ -31,7 +33,7 @@ import (
 	"github.com/cocache/cocache/internal/memshare"
 )
 
-// Parts are what an Operator reports on. All are required, except Region and Mirror.
+// Parts are what an Operator reports on. All are required, except Region, Mirror and Member.
 type Parts struct {
 	Lifecycle   *lifecycle.Lifecycle
 	Backend     *backend.Backend
@@ -48,6 +50,7 @@ type Parts struct {
 	Catalog     *catalog.Catalog
 	Tenants     *tenants.Manager
 	Roster      *roster.Roster
+	Member      *membership.Member
 	KeyStats    *keystats.Sampler
 	Figures     func(namespace string) figures.Figures
 
@@ -86,6 +89,21 @@ func (o *Operator) Purge(ctx context.Context, namespace string) (purge.Report, e
 	ctx, cancel := o.Lifecycle.UntilStop(ctx)
 	defer cancel()
 	return o.FileNames.Purge(ctx, namespace)
+}
+
+// SweepAll invalidates the caches of all tenants, and those of the configuration.
+func (o *Operator) SweepAll(ctx context.Context) *problem.Problem {
+	switch {
+	case o.Member == nil:
+		return problem.InvalidRequest("the embedded store loses no invalidations; name the namespace to invalidate")
+	case o.Lifecycle.Stage() == lifecycle.Starting:
+		return problem.Starting()
+	}
+	if err := o.Member.SweepAll(ctx); err != nil {
+		return &problem.Problem{Status: http.StatusServiceUnavailable, Code: "l1-unavailable", Cause: err,
+			Detail: "Redis has not confirmed the invalidation; repeat the request when it has recovered"}
+	}
+	return nil
 }
 
 // Inherit gives a namespace the deployments of its predecessor.

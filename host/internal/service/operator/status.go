@@ -44,6 +44,9 @@ func (o *Operator) Conflicts(ctx context.Context, instances []roster.Instance) [
 	return o.Roster.Conflicts(ctx, instances)
 }
 
+// Vanished describes the instances that may have lost invalidations, or returns "".
+func (o *Operator) Vanished() string { return o.Member.Warning() }
+
 // RedisWarnings returns the risks of Redis's memory settings. It reads them again.
 func (o *Operator) RedisWarnings(ctx context.Context) []string { return o.Capacity.Warnings(ctx) }
 
