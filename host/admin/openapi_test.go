@@ -80,8 +80,8 @@ func TestAnswersAreAsTheDocumentSays(t *testing.T) {
 			}
 		}
 	}
-	if asked != 28 {
-		t.Errorf("the document has %d operations, want all 28", asked)
+	if asked != 29 {
+		t.Errorf("the document has %d operations, want all 29", asked)
 	}
 	_, _, text = outcome(t, ask(h, "GET", "/admin/v1/none", ""))
 	var problems struct {
