@@ -18,7 +18,7 @@ import (
 // promises are counted by group.
 var promises = map[string]int{"A": 47, "B": 19, "C": 18, "D": 34, "E": 21, "F": 27, "G": 20, "H": 29, "I": 18, "J": 42, "K": 40,
 	"L": 16, "M": 14, "N": 7, "O": 14, "P": 7, "Q": 21,
-	"R": 8, "S": 6, "T": 8, "U": 9, "V": 5, "W": 8, "X": 9, "Y": 8, "Z": 11}
+	"R": 8, "S": 7, "T": 8, "U": 9, "V": 5, "W": 8, "X": 9, "Y": 8, "Z": 11}
 
 // row is one promise of CLAIMS.md.
 type row struct{ id, says, checked string }
