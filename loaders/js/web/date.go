@@ -1,6 +1,8 @@
 package web
 
 import (
+	"time"
+
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/js/internal/dateparse"
@@ -37,7 +39,25 @@ func (r *Realm) parseDate(text goja.Value) goja.Value {
 	if _, ok := text.(*goja.Symbol); ok {
 		panic(r.rt.NewTypeError("Cannot convert a Symbol value to a string"))
 	}
+	text = r.rt.ToValue(text.String()) // an object is converted only once
 	if ms, ok := dateparse.Parse(text.String()); ok {
+		return r.rt.ToValue(ms)
+	}
+	return r.parseDateVariant(text)
+}
+
+// parseDateVariant reads a date that V8 rejects and the engine reads. The engine also finds times in
+// text such as "555-1234", so package dateparse has to confirm its result.
+func (r *Realm) parseDateVariant(text goja.Value) goja.Value {
+	engine := r.call(r.builtin.Get("Date").ToObject(r.rt).Get("parse"), text)
+	if goja.IsNaN(engine) {
+		return engine
+	}
+	ms, ok := dateparse.ParseVariant(text.String())
+	t := time.UnixMilli(ms).UTC()
+	// For a text without a zone, the engine uses the process's.
+	local := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.Local)
+	if ok && (engine.ToInteger() == ms || engine.ToInteger() == local.UnixMilli()) {
 		return r.rt.ToValue(ms)
 	}
 	return goja.NaN()

@@ -1,6 +1,8 @@
 package web_test
 
 import (
+	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -27,6 +29,28 @@ func TestEveryWayToParseADate(t *testing.T) {
 				`structuredClone(new Date(text))`,
 			} {
 				if got := resultOf(t, `(text = "`+text+`", +`+parse+`)`); got != want {
+					t.Errorf("in %s, %s of %q = %s, want %s", zone, parse, text, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestDatesThatV8Rejects(t *testing.T) {
+	table, err := os.ReadFile("testdata/dates.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func(local *time.Location) { time.Local = local }(time.Local)
+	for _, zone := range []*time.Location{time.UTC, time.FixedZone("JST", 9*3600)} {
+		time.Local = zone
+		for line := range strings.Lines(string(table)) {
+			want, text, _ := strings.Cut(strings.TrimSpace(line), " ")
+			if want == "#" {
+				continue
+			}
+			for _, parse := range []string{`new Date(text)`, `new Date(Date.parse(text))`} {
+				if got := eval(t, `(text = "`+text+`", `+parse+`.toJSON())`); got != want {
 					t.Errorf("in %s, %s of %q = %s, want %s", zone, parse, text, got, want)
 				}
 			}

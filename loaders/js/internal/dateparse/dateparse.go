@@ -35,7 +35,10 @@ var (
 
 // Parse returns the milliseconds from the epoch, or false for an invalid date. It takes linear time.
 func Parse(text string) (int64, bool) {
-	var p parser
+	return new(parser).parse(text)
+}
+
+func (p *parser) parse(text string) (int64, bool) {
 	p.rest = text
 	p.take()
 	if !p.readISO() {
