@@ -1,7 +1,10 @@
 // Package syntaxtree walks goja's syntax trees. It uses reflection because goja has no visitor.
 package syntaxtree
 
-import "reflect"
+import (
+	"reflect"
+	"sync"
+)
 
 // Inspect calls visit for each node under root, and skips the children of a node for
 // which it returns false.
@@ -24,10 +27,24 @@ func inspect(v reflect.Value, visit func(node any) bool) {
 			inspect(v.Index(i), visit)
 		}
 	case reflect.Struct:
-		for f, value := range v.Fields() {
-			if IsSyntax(f) {
-				inspect(value, visit)
-			}
+		for _, i := range syntaxFields(v.Type()) {
+			inspect(v.Field(i), visit)
 		}
 	}
+}
+
+// fieldsByType caches syntaxFields, because describing a field costs more than the rest of a walk.
+var fieldsByType sync.Map
+
+func syntaxFields(t reflect.Type) (indexes []int) {
+	if cached, ok := fieldsByType.Load(t); ok {
+		return cached.([]int)
+	}
+	for f := range t.Fields() {
+		if IsSyntax(f) {
+			indexes = append(indexes, f.Index[0])
+		}
+	}
+	fieldsByType.Store(t, indexes)
+	return indexes
 }
