@@ -125,7 +125,6 @@ func TestUnsupportedAPIsAreNamed(t *testing.T) {
 		`node("fs").readFileSync("a")`:                     "fs.readFileSync is not supported by cocache; a loader has no files",
 		`node("fs").promises.readFile("a")`:                "fs/promises.readFile is not supported",
 		`new (class extends node("net").Socket {})()`:      "net.Socket is not supported by cocache; a loader cannot open sockets, so use fetch",
-		`node("https").globalAgent`:                        "https.globalAgent is not supported",
 		`node("path").win32.join("a")`:                     "path/win32.join is not supported",
 		`node("util").isDeepStrictEqual(1, 1)`:             "util.isDeepStrictEqual is not supported",
 		`node("assert").deepEqual(1, 1)`:                   "assert.deepEqual is not supported",

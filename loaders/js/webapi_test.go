@@ -12,6 +12,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/loaders/js/internal/featuretest"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -90,8 +91,9 @@ func TestTypingsDeclareExactlyTheGlobals(t *testing.T) {
 	globals := web.Globals()
 	// TypeScript's own libraries declare the globals of the language.
 	declared := append(goja.New().GlobalObject().GetOwnPropertyNames(), "Intl", "WeakRef", "FinalizationRegistry", "DisposableStack", "AsyncDisposableStack", "SuppressedError")
-	// @types/node declares those of Node. The bundler's function and a WebSocket that only throws are not for authors.
-	declared = append(declared, "Buffer", "process", "setImmediate", "clearImmediate", "AsyncLocalStorage", "AsyncResource", web.NodeRequire, "WebSocket")
+	// @types/node declares those of Node. The compilers' helpers and a WebSocket that only throws are not for authors.
+	declared = append(declared, "Buffer", "process", "setImmediate", "clearImmediate", "AsyncLocalStorage", "AsyncResource",
+		web.NodeRequire, featuretest.Global, "WebSocket")
 	for _, m := range regexp.MustCompile(`(?m)^declare (?:abstract )?\w+ (\w+)`).FindAllStringSubmatch(string(text), -1) {
 		if declared = append(declared, m[1]); !slices.Contains(globals, m[1]) {
 			t.Errorf("%s is declared but does not exist", m[1])

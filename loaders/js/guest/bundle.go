@@ -124,9 +124,6 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		api.Plugin{Name: "binary-files", Setup: loadBinaryFiles},
 		api.Plugin{Name: "style-sheets", Setup: loadStyleSheets},
 		api.Plugin{Name: "cloudflare", Setup: refuseCloudflareModules})
-	if source, _ := os.ReadFile(file); directiveOf(source) != useFallbacks { // the bundler reports an unreadable file
-		options.Banner = map[string]string{"js": `"` + useNoFallbacks + `";`}
-	}
 	result := api.Build(options)
 	var meta metafile
 	var entryPoint string
@@ -159,7 +156,8 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 			sourceMap, err = names.inlineMap(out.Contents)
 		}
 	}
-	return []byte(code + mark + sourceMap), diagnostics(result.Warnings, filepath.Dir(entry)), err
+	messages := append(result.Warnings, styleSheetWarnings(meta.Outputs[options.Outfile].Inputs)...)
+	return []byte(code + mark + sourceMap), diagnostics(messages, filepath.Dir(entry)), err
 }
 
 // diagnostics formats messages whose file names are relative to dir.

@@ -14,6 +14,7 @@ import (
 	"github.com/evanw/esbuild/pkg/api"
 
 	"github.com/cocache/cocache/internal/lazy"
+	"github.com/cocache/cocache/loaders/js/internal/featuretest"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
 	"github.com/cocache/cocache/loaders/js/web"
@@ -74,11 +75,12 @@ func Compile(name string, source []byte) (*Program, error) {
 		return nil, err
 	}
 	platform := web.NewPlatformFor(code) // first, because it configures the regular expression engine
-	main, err := compileCode(name, code, mapping)
+	directive := directiveOf(source)
+	main, err := compileCode(name, code, mapping, directive)
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, namesStandIn: namesStandIn(code), directive: directiveOf(source), gapWarnings: new(gapWarnings)}, nil
+	return &Program{main: main, platform: platform, namesStandIn: namesStandIn(code), directive: directive, gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has
@@ -231,7 +233,7 @@ func parseCode(name, code string, mapping []byte) (*ast.Program, error) {
 	return tree, nil
 }
 
-func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
+func compileCode(name, code string, mapping []byte, directive string) (*goja.Program, error) {
 	if strings.Contains(code, "eval(") {
 		code = surrogates.RewriteCode("", code, "")
 	}
@@ -240,6 +242,11 @@ func compileCode(name, code string, mapping []byte) (*goja.Program, error) {
 		return nil, err
 	}
 	surrogates.RewriteLiterals(tree)
+	var standIns []string
+	if directive != useNoFallbacks {
+		standIns = web.StandInNames(code)
+	}
+	featuretest.Rewrite(tree, standIns)
 	nameMissingImports(tree)
 	if err := fixNewTarget(tree); err != nil {
 		return nil, engineError(name, err)

@@ -1,8 +1,7 @@
 package guest
 
-// A gap is a feature that Node.js and workerd have and cocache lacks. Libraries catch its exception and continue
-// with other text, which must not be cached. Under "use no fallbacks", which the bundler adds, a runtime that has hit
-// a gap therefore gives no more results.
+// A gap is a feature that Node.js and workerd have and cocache lacks. A library may catch its exception and continue
+// with other text, so the log warns. Under "use no fallbacks", a runtime that has hit a gap gives no more results.
 
 import (
 	"bytes"

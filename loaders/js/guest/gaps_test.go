@@ -98,6 +98,7 @@ func TestGapsWithoutAnException(t *testing.T) {
 		{`Intl.Collator.supportedLocalesOf(["ja", "en"])`, `"ja"`, "en"},
 		{`Intl.Segmenter ? new Intl.Segmenter().segment("a") : "split"`, "Intl.Segmenter", "split"},
 		{`globalThis.never && (Intl.Segmenter = 1), "Segmenter" in Intl`, "Intl.Segmenter", "false"},
+		{`node("https").globalAgent`, "https.globalAgent", "undefined"},
 		{`Intl.Segmenter ??= "late"`, "Intl.Segmenter", "late"},
 		{`Intl.Segmenter = Intl.Segmenter`, "Intl.Segmenter", "undefined"},
 		{`Intl.NumberFormat = class {}, (1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
@@ -154,12 +155,15 @@ func TestGapsInBundles(t *testing.T) {
 	files := fstest.MapFS{}
 	for name, source := range map[string]string{
 		"allows.ts":  "/*! license */\n// why\n'use strict'\n'use fallbacks'\nimport 'node:os'\n" + catching(`Intl.NumberFormat("cs")`),
-		"imports.ts": `export { load } from "./allows.ts"`,
-		"comment.js": "// 'use fallbacks'\n" + probe + load,
-		"throws.js":  "#!/bin/node\nexport function load() {\n  return Intl.NumberFormat('cs')\n}",
-		"wraps.js":   probe + assign + load,
-		"early.js":   `import "polyfill";` + load,
-		"late.js":    `import "library"; import "polyfill";` + load,
+		"imports.ts": strict + `export { load } from "./allows.ts"`,
+		"exports.js": `export { load } from "./catches.js"`,
+		"catches.js": strict + catching(`Intl.NumberFormat("cs")`),
+		"comment.js": "// 'use no fallbacks'\n" + catching(`Intl.NumberFormat("cs")`),
+		"common.cjs": "/*! license */\n'use strict'\n" + strict + probe + "exports.load = () => 1",
+		"throws.js":  "#!/bin/node\n" + strict + "export function load() {\n  return Intl.NumberFormat('cs')\n}",
+		"wraps.js":   strict + probe + assign + load,
+		"early.js":   strict + `import "polyfill";` + load,
+		"late.js":    strict + `import "library"; import "polyfill";` + load,
 
 		"node_modules/library/index.js":  probe,
 		"node_modules/polyfill/probe.js": probe,
@@ -179,10 +183,12 @@ func TestGapsInBundles(t *testing.T) {
 			}
 			return string(script)
 		}
-		expectResult(t, bundle("allows.ts"), "caught")
+		for _, name := range []string{"allows.ts", "exports.js", "comment.js"} {
+			expectResult(t, bundle(name), "caught")
+		}
 		expectResult(t, bundle("early.js"), "own")
 		expectRefusal(t, bundle("throws.js"), "throws.js:3:")
-		for _, name := range []string{"imports.ts", "comment.js", "wraps.js", "late.js"} {
+		for _, name := range []string{"imports.ts", "catches.js", "common.cjs", "wraps.js", "late.js"} {
 			expectRefusal(t, bundle(name), `"cs"`)
 		}
 	}

@@ -7,8 +7,10 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -46,15 +48,29 @@ func loadBinaryFiles(b api.PluginBuild) {
 	})
 }
 
-// loadStyleSheets makes a style sheet a module without exports. Packages import one for its effect in a browser,
-// but a script that expects its text would otherwise get an empty object.
+// loadStyleSheets makes a style sheet an empty object. Packages import one for its effect in a browser.
 func loadStyleSheets(b api.PluginBuild) {
 	b.OnLoad(api.OnLoadOptions{Filter: `\.css$`, Namespace: "file"}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
-		if len(a.With) > 0 || strings.HasSuffix(a.Path, ".module.css") { // that exports its class names
+		if len(a.With) > 0 || !isPlainStyleSheet(a.Path) {
 			return api.OnLoadResult{}, nil
 		}
-		return api.OnLoadResult{Contents: new("export {}")}, nil
+		return api.OnLoadResult{Contents: new("export default {}")}, nil
 	})
+}
+
+// isPlainStyleSheet excludes a CSS module, which exports its class names.
+func isPlainStyleSheet(file string) bool {
+	return strings.HasSuffix(file, ".css") && !strings.HasSuffix(file, ".module.css")
+}
+
+// styleSheetWarnings names the style sheets whose empty object a bundle uses. The script may expect their text.
+func styleSheetWarnings(inputs map[string]contribution) (warnings []api.Message) {
+	for _, file := range slices.Sorted(maps.Keys(inputs)) {
+		if isPlainStyleSheet(file) && inputs[file].BytesInOutput > 0 {
+			warnings = append(warnings, api.Message{Text: file + " is imported as an empty object" + importContent})
+		}
+	}
+	return warnings
 }
 
 // refuseCloudflareModules rejects a static import of a module such as cloudflare:sockets. Packages often call
@@ -111,6 +127,8 @@ func checkJSXRuntime(script []byte, dir string) error {
 	return nil
 }
 
+const importContent = `; to import the file's content, add with { type: "text" } or with { type: "bytes" } to the import`
+
 // remedy returns what to append to a message of the bundler, which may be nothing.
 func remedy(message string) string {
 	unresolved := strings.HasPrefix(message, "Could not resolve")
@@ -121,8 +139,8 @@ func remedy(message string) string {
 		return "; check the path, or install the package with npm"
 	case strings.HasPrefix(message, `No loader is configured for ".wasm"`):
 		return "; WebAssembly is unsupported in scripts, so use a package in plain JavaScript, or write a Wasm loader"
-	case strings.HasPrefix(message, "No loader is configured") || strings.HasSuffix(message, `.css" for import "default"`):
-		return `; to import the file's content, add with { type: "text" } or with { type: "bytes" } to the import`
+	case strings.HasPrefix(message, "No loader is configured"):
+		return importContent
 	case strings.HasPrefix(message, "The JSX syntax extension is not"):
 		return "; give the file the extension .jsx or .tsx"
 	}

@@ -5,6 +5,7 @@ package guest
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dop251/goja/ast"
@@ -18,14 +19,21 @@ import (
 // nodeNamespace is the esbuild namespace of the modules that stand in for Node's.
 const nodeNamespace = "node-builtin"
 
+// optionalPrefix begins the path of such a module if its importer is prepared to do without it.
+const optionalPrefix = "optional:"
+
 // resolveNodeModules is an esbuild plugin.
 func resolveNodeModules(b api.PluginBuild) {
 	b.OnResolve(api.OnResolveOptions{Filter: `^[a-z]`}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
 		return resolveNodeModule(b, a)
 	})
 	b.OnLoad(api.OnLoadOptions{Filter: ".*", Namespace: nodeNamespace}, func(a api.OnLoadArgs) (api.OnLoadResult, error) {
-		name, err := json.Marshal(a.Path)
-		return api.OnLoadResult{Contents: new(fmt.Sprintf("module.exports = %s(%s)", web.NodeRequire, name))}, err
+		module, isOptional := strings.CutPrefix(a.Path, optionalPrefix)
+		arguments, err := json.Marshal(module)
+		if isOptional {
+			arguments = append(arguments, `, "optional"`...)
+		}
+		return api.OnLoadResult{Contents: new(fmt.Sprintf("module.exports = %s(%s)", web.NodeRequire, arguments))}, err
 	})
 }
 
@@ -45,8 +53,29 @@ func resolveNodeModule(b api.PluginBuild, a api.OnResolveArgs) (api.OnResolveRes
 		return api.OnResolveResult{}, nil
 	case !known && a.Kind == api.ResolveJSImportStatement:
 		return api.OnResolveResult{}, fmt.Errorf("import %.100q: cocache does not provide this module of Node", a.Path)
+	case a.Kind != api.ResolveJSImportStatement && slices.Contains(hollowModules, name) && catchesFailure(a):
+		name = optionalPrefix + name
 	}
 	return api.OnResolveResult{Path: name, Namespace: nodeNamespace, SideEffects: api.SideEffectsFalse}, nil
+}
+
+// hollowModules exist so that packages can be imported. Whoever tests for one wants a part that does not work.
+var hollowModules = strings.Fields(`child_process cluster dgram dns dns/promises domain fs fs/promises http http2 https
+	inspector inspector/promises net os readline readline/promises repl sqlite tls trace_events v8 vm wasi worker_threads zlib`)
+
+// catchesFailure reports whether a file imports a module only in try blocks, or with a catch handler. esbuild does
+// not tell a plugin that, but it tolerates exactly those imports if it cannot resolve them.
+func catchesFailure(a api.OnResolveArgs) bool {
+	ignoreOthers := api.Plugin{Name: "ignore-other-imports", Setup: func(b api.PluginBuild) {
+		b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(other api.OnResolveArgs) (api.OnResolveResult, error) {
+			return api.OnResolveResult{External: other.Kind != api.ResolveEntryPoint && other.Path != a.Path}, nil
+		})
+	}}
+	result := api.Build(api.BuildOptions{
+		EntryPoints: []string{a.Importer}, Bundle: true, Format: api.FormatESModule,
+		LogLevel: api.LogLevelSilent, Plugins: []api.Plugin{ignoreOthers},
+	})
+	return len(result.Errors) == 0
 }
 
 // nameMissingImports makes the call of an absent export fail with its name. esbuild writes the call as

@@ -24,8 +24,12 @@ type metafile struct {
 	Outputs map[string]struct {
 		EntryPoint string
 		Exports    []string
+		Inputs     map[string]contribution
 	}
 }
+
+// contribution is what an output has of one input.
+type contribution struct{ BytesInOutput int }
 
 // sourceNames makes a bundle independent of where its sources are stored. esbuild writes their
 // real paths into the code and the source map, and those change with symbolic links and with the

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/intl"
 )
 
@@ -32,6 +33,15 @@ func (r *Realm) gaps() gapHost {
 
 func gapNatives(r *Realm) members {
 	return members{"noteGap": func(message string) { r.gaps().NoteGap("", message) }}
+}
+
+var webSocketTest = lazy.Regexp(`typeof WebSocket\b|\.WebSocket\b|["']WebSocket["']|\bWebSocket(: [\w$]+)?(, [\w$:, ]+)? \} = `)
+
+// needsWebSocket reports whether a script names that class without being prepared for its absence.
+// Supabase's client tests for it, but then refuses to start, even if it is to use only HTTP.
+func needsWebSocket(script string) bool {
+	return strings.Contains(script, "WebSocket") &&
+		(strings.Contains(script, "Unknown JavaScript runtime without WebSocket support") || !webSocketTest().MatchString(script))
 }
 
 // PolyfilledMembers returns the members of Intl that a script seems to assign or define. A wrong guess can

@@ -66,6 +66,9 @@ func (g *global) give(name string, v goja.Value) {
 }
 
 func (g *global) make(name string) goja.Value {
+	if name == "WebSocket" && !g.platform.needsWebSocket && g.gaps().AllowsFallbacks() {
+		return nil
+	}
 	if part, ok := g.platform.byGlobal[name]; ok {
 		return g.require(part).Get(name)
 	}

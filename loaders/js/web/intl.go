@@ -156,7 +156,6 @@ func (r *intlRealm) newPluralRules(locales string, options goja.Value) *goja.Obj
 			r.throwIntl(err)
 			return r.rt.ToValue(category)
 		},
-		"selectRange": func() { r.refuse("Intl.PluralRules.prototype.selectRange is not supported") },
 	})
 }
 

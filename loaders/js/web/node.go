@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/loaders/js/internal/featuretest"
 )
 
 // NodeRequire is the global function through which a bundle gets one of Node's modules.
@@ -30,6 +32,7 @@ func nodeParts() []part {
 	return []part{
 		{name: "node-modules", globals: []string{NodeRequire}, natives: nodeModuleNatives},
 		{name: "node-unsupported", globals: []string{"WebSocket"}, natives: gapNatives},
+		{name: "features", globals: []string{featuretest.Global}},
 		{name: "node-async", globals: []string{"AsyncLocalStorage", "AsyncResource"}, natives: nodeHostNatives},
 		{name: "node-process", globals: []string{"process"}, natives: nodeHostNatives},
 		{name: "node-timers", globals: []string{"setImmediate", "clearImmediate"}},
@@ -70,9 +73,38 @@ func IsNodeModule(specifier string) bool {
 	return nodeExports()[strings.TrimPrefix(specifier, "node:")] != nil
 }
 
+// refusedProcessMethods exist and throw.
+const refusedProcessMethods = "abort chdir dlopen eventNames exit getActiveResourcesInfo getMaxListeners " +
+	"hasUncaughtExceptionCaptureCallback kill listenerCount listeners loadEnvFile openStdin rawListeners reallyExit " +
+	"setSourceMapsEnabled setUncaughtExceptionCaptureCallback"
+
+// StandInNames returns the names under which a script may find a function of Node's that only throws.
+func StandInNames(script string) (names []string) {
+	if strings.Contains(script, "process") {
+		names = strings.Fields(refusedProcessMethods)
+	}
+	if strings.Contains(script, "Console") {
+		names = append(names, "Console")
+	}
+	if !strings.Contains(script, NodeRequire) {
+		return names
+	}
+	for module, description := range nodeExports() {
+		if root, _, _ := strings.Cut(module, "/"); strings.Contains(script, root+`"`) || strings.Contains(script, module+`"`) {
+			var exports struct{ Functions []string }
+			if err := json.Unmarshal(description, &exports); err != nil {
+				panic(err)
+			}
+			names = append(names, exports.Functions...)
+		}
+	}
+	return append(names, "fromWeb", "toWeb")
+}
+
 func nodeModuleNatives(r *Realm) members {
 	return members{
-		"isBuiltin": IsNodeModule,
+		"allowsFallbacks": r.gaps().AllowsFallbacks(),
+		"isBuiltin":       IsNodeModule,
 		"exportsOf": func(module string) goja.Value {
 			return r.parseJSON(goja.FunctionCall{Arguments: []goja.Value{r.rt.ToValue(string(nodeExports()[module]))}})
 		},
@@ -107,6 +139,7 @@ func nodeHostNatives(r *Realm) members {
 	}
 	return members{
 		"environment": host.Environment,
+		"refused":     refusedProcessMethods,
 		"stores":      host.Stores,
 		"setStores":   host.SetStores,
 		"queueTick": func(c goja.FunctionCall) goja.Value {

@@ -31,7 +31,6 @@ func TestPluralRulesNameWhatTheyReject(t *testing.T) {
 		{`new Intl.PluralRules().select(2 ** 53)`, "RangeError", "MAX_SAFE_INTEGER"},
 		{`new Intl.PluralRules("en", {minimumFractionDigits: 16}).select(1)`, "RangeError", "15 fraction digits"},
 		{`new Intl.PluralRules().select(1n)`, "TypeError", "BigInt"},
-		{`new Intl.PluralRules().selectRange(1, 2)`, "RangeError", "selectRange"},
 	} {
 		if got := resultOf(t, c.expression); !strings.HasPrefix(got, c.class) || !strings.Contains(got, c.name) {
 			t.Errorf("%s = %q, want a %s that names %s", c.expression, got, c.class, c.name)

@@ -33,7 +33,8 @@ type Platform struct {
 	preload  []string
 	patterns *patternCache
 
-	polyfilled []string // members of Intl
+	polyfilled     []string // members of Intl
+	needsWebSocket bool
 }
 
 type compiledPart struct {
@@ -50,6 +51,7 @@ func NewPlatformFor(script string) *Platform {
 	p := new(*basePlatforms[utcGlobals() != nil]())
 	p.patterns = &patternCache{}
 	p.polyfilled = PolyfilledMembers(script)
+	p.needsWebSocket = needsWebSocket(script)
 	for _, part := range parts() {
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||
 			part.detect != nil && part.detect(script) {

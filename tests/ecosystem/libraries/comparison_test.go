@@ -23,7 +23,7 @@ func (r refusal) Error() string { return string(r) }
 func compare(c libraryCase, reference, cocache []outcome) error {
 	var faults []error
 	for i, key := range c.keys {
-		if err := compareKey(reference[i], cocache[i], c.refusal); err != nil {
+		if err := compareKey(reference[i], cocache[i], c); err != nil {
 			faults = append(faults, fmt.Errorf("key %q: %w", key, err))
 		}
 	}
@@ -33,14 +33,17 @@ func compare(c libraryCase, reference, cocache []outcome) error {
 	return errors.Join(faults...)
 }
 
-func compareKey(want, got outcome, knownRefusal string) error {
+func compareKey(want, got outcome, c libraryCase) error {
+	knownRefusal := c.refusal
 	refused, isRefusal := errors.AsType[refusal](got.err)
 	switch {
 	case want.err != nil:
 		return fmt.Errorf("the reference failed: %w", want.err)
 	case want.value == "":
 		return errors.New("the reference's result is empty")
-	case got.err == nil && got.value != want.value:
+	case got.err == nil && c.warning != "" && got.value == want.value:
+		return errors.New("cocache now gives the reference's result: remove case:fallback")
+	case got.err == nil && c.warning == "" && got.value != want.value:
 		return difference(want.value, got.value)
 	case got.err == nil && knownRefusal != "":
 		return errors.New("cocache now gives the reference's result: remove case:refused")

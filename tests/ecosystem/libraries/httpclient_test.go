@@ -44,9 +44,9 @@ func (s suite) testHTTPClient(t *testing.T) {
 					t.Errorf("got %q, %v, want an error with %q", got.value, got.err, use.Refused)
 				}
 			case use.Want != "":
-				report(t, compareKey(outcome{value: use.Want}, got, ""))
+				report(t, compareKey(outcome{value: use.Want}, got, libraryCase{}))
 			default:
-				report(t, compareKey(p.reference(use.Name), got, ""))
+				report(t, compareKey(p.reference(use.Name), got, libraryCase{}))
 			}
 		})
 	}

@@ -1,7 +1,7 @@
 // Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat. Locale has its own file.
 //
-// What is missing looks present and refuses when it is used, because many packages test for more than they use.
-// It is absent for a script that has a polyfill for it, or that lacks the directive "use no fallbacks".
+// What is missing is absent. Under "use no fallbacks", it looks present and refuses when it is used, unless the script
+// has a polyfill for it.
 
 /**
  * @typedef {{type: string, value: string}} Part
@@ -130,9 +130,17 @@ function service(name, create, bound, methods) {
     return Object.create(target.prototype, { [state]: { value: create(locales, options) } });
   }
   Object.defineProperty(Service, "name", { value: name });
+  /** A locale's extensions and variants may be unsupported although its language is not. @param {string} locale */
+  function accepts(locale) {
+    try {
+      return !native.allowsFallbacks || locale.length <= "de-DE".length || Boolean(create(locale, undefined));
+    } catch {
+      return false;
+    }
+  }
   const claimsAll = name !== "Collator" && name !== "PluralRules" && looksComplete(name);
   Service.supportedLocalesOf = (/** @type {unknown} */ locales) =>
-    getCanonicalLocales(locales).filter((locale) => (claimsAll ? native.inICU(locale) : supports(name, locale)));
+    getCanonicalLocales(locales).filter((locale) => (claimsAll ? native.inICU(locale) : supports(name, locale) && accepts(locale)));
   Object.defineProperty(Service.prototype, Symbol.toStringTag, { value: `Intl.${name}`, configurable: true });
   if (bound) Object.defineProperty(Service.prototype, bound, { get() { return this[state][bound]; }, configurable: true });
   for (const method of methods) {
@@ -145,16 +153,15 @@ function service(name, create, bound, methods) {
   return Service;
 }
 
-const namespace = {
+const classes = {
   DateTimeFormat: service("DateTimeFormat", dateTimeFormat, "format", ["formatToParts", "resolvedOptions"]),
   NumberFormat: service("NumberFormat", numberFormat, "format", ["formatToParts", "resolvedOptions"]),
   Collator: service("Collator", collator, "compare", ["resolvedOptions"]),
-  PluralRules: service("PluralRules", pluralRules, null, ["select", "selectRange", "resolvedOptions"]),
+  PluralRules: service("PluralRules", pluralRules, null, ["select", "resolvedOptions"]),
   ListFormat: service("ListFormat", listFormat, null, ["format", "formatToParts", "resolvedOptions"]),
   RelativeTimeFormat: service("RelativeTimeFormat", relativeTimeFormat, null, ["format", "formatToParts", "resolvedOptions"]),
-  getCanonicalLocales,
-  [Symbol.toStringTag]: "Intl",
 };
+const namespace = { ...classes, getCanonicalLocales, [Symbol.toStringTag]: "Intl" };
 
 /** @param {string} member @param {string} path */
 const refusal = (member, path = member) => () => native.refuse(member, `Intl.${path} is not supported`);
@@ -163,6 +170,7 @@ const refusal = (member, path = member) => () => native.refuse(member, `Intl.${p
 const refused = {
   DateTimeFormat: "formatRange formatRangeToParts",
   NumberFormat: "formatRange formatRangeToParts",
+  PluralRules: "selectRange",
   DisplayNames: "of resolvedOptions",
   DurationFormat: "format formatToParts resolvedOptions",
   Segmenter: "segment resolvedOptions",
@@ -229,4 +237,4 @@ const observed = new Proxy(namespace, {
   },
 });
 
-module.exports = { Intl: observed, dateTimeFormat, numberFormat, collator, changeCase };
+module.exports = { Intl: observed, classes, dateTimeFormat, numberFormat, collator, changeCase };

@@ -24,12 +24,19 @@ function assertion(operator, holds) {
 const truthy = assertion("==", Boolean);
 const strictEqual = assertion("strictEqual", Object.is);
 const notStrictEqual = assertion("notStrictEqual", (a, b) => !Object.is(a, b));
+const match = assertion("match", (text, pattern) => typeof text === "string" && pattern instanceof RegExp && pattern.test(text));
+const doesNotMatch = assertion("doesNotMatch", (text, pattern) => typeof text === "string" && pattern instanceof RegExp && !pattern.test(text));
+
+/** @param {unknown} error */
+function ifError(error) {
+  assertion("ifError", (value) => value == null)(error, null, `ifError got unwanted exception: ${Object(error).message ?? String(error)}`);
+}
 
 /** @param {object} comparisons */
 function create(comparisons) {
   const ok = (/** @type {unknown} */ value, /** @type {Message} */ message) => truthy(value, true, message);
   const fail = (/** @type {Message} */ message = "Failed") => assertion("fail", () => false)(undefined, undefined, message);
-  return Object.assign(ok, { ok, fail, AssertionError, strictEqual, notStrictEqual }, comparisons);
+  return Object.assign(ok, { ok, fail, AssertionError, strictEqual, notStrictEqual, match, doesNotMatch, ifError }, comparisons);
 }
 
 module.exports = {

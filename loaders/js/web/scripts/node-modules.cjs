@@ -1,11 +1,11 @@
-// Node's modules. Each has the members that are listed here, and Node's constants. Its other exports throw.
+// Node's modules. Each has the members that are listed here, and Node's constants. Its other functions throw.
 
 /**
  * @typedef {Record<string, unknown>} Members
  * @typedef {{functions?: string[], objects?: string[], constants?: Members}} Exports
  */
 
-/** @type {{isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
+/** @type {{allowsFallbacks: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
 const native = require("native");
 const { refuse, unsupported } = require("./node-unsupported.cjs");
 
@@ -51,7 +51,7 @@ const implementations = {
   http: () => ({ Agent, maxHeaderSize: 16384 }),
   https: () => ({ Agent }),
   module: () => ({ createRequire: () => load, isBuiltin: native.isBuiltin }),
-  os: () => ({ endianness: () => "LE" }),
+  os: () => ({ endianness: () => "LE", platform: () => "linux", type: () => "Linux", homedir: () => "/", tmpdir: () => "/tmp" }),
   path: () => require("./node-util.cjs").path(),
   perf_hooks: () => ({ ...require("./performance.cjs") }),
   punycode: () => require("./node-punycode.gen.js"),
@@ -87,6 +87,7 @@ function complete(name) {
   for (const key of objects.filter((key) => !(key in module))) {
     const inner = `${name}/${key}`;
     const enumerable = native.isBuiltin(inner); // so that copying the module does not throw
+    if (!enumerable && native.allowsFallbacks) continue;
     const get = enumerable ? () => load(inner) : unsupported(`${name}.${key}`);
     Object.defineProperty(module, key, { get, enumerable, configurable: true });
   }
@@ -98,10 +99,11 @@ const loaded = Object.create(null);
 
 /**
  * @param {string} specifier
+ * @param {unknown} [use] "optional" if the importer tests for a module whose main parts do not work
  * @returns {object}
  */
-function load(specifier) {
-  if (!native.isBuiltin(specifier)) {
+function load(specifier, use) {
+  if (!native.isBuiltin(specifier) || use === "optional" && native.allowsFallbacks) {
     const error = new Error(`Cannot find module '${specifier}': it is neither bundled nor provided by cocache`);
     throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
   }

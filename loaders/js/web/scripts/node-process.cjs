@@ -2,7 +2,7 @@
 // It also lacks the functions that packages test for and then call, because one that throws would fail a working script:
 // binding, getBuiltinModule, emit, umask, memoryUsage and the other statistics, and those for users and groups.
 
-/** @type {{environment(): Record<string, string>, queueTick(callback: () => void): void}} */
+/** @type {{refused: string, environment(): Record<string, string>, queueTick(callback: () => void): void}} */
 const native = require("native");
 const { refuse } = require("./node-unsupported.cjs");
 
@@ -54,8 +54,6 @@ const process = {
   on: ignoreListener, once: ignoreListener, off: ignoreListener, addListener: ignoreListener, removeListener: ignoreListener,
   prependListener: ignoreListener, prependOnceListener: ignoreListener, removeAllListeners: ignoreListener, setMaxListeners: ignoreListener,
 };
-refuse(process, "process", "abort chdir dlopen eventNames exit getActiveResourcesInfo getMaxListeners " +
-  "hasUncaughtExceptionCaptureCallback kill listenerCount listeners loadEnvFile openStdin rawListeners reallyExit " +
-  "setSourceMapsEnabled setUncaughtExceptionCaptureCallback");
+refuse(process, "process", native.refused);
 
 module.exports = { process };

@@ -10,7 +10,7 @@ const missingOnWorkerd = [
 ];
 
 /**
- * Returns an error for a feature that other engines have. The call fails even if the script catches it.
+ * Returns an error for a feature that other engines have. It is noted even if the script catches it.
  * @param {Error} error
  */
 function gap(error) {
@@ -29,18 +29,23 @@ const alternatives = {
   http: noSockets, https: noSockets, http2: noSockets,
 };
 
+/** @type {WeakSet<object>} the results of unsupported, which feature tests do not find */
+const standIns = new WeakSet();
+
 /**
  * Returns a function that throws when it is called or constructed. A class can extend it.
  * @param {string} name such as "fs.readFile"
  * @returns {() => never}
  */
 function unsupported(name) {
-  return function () {
+  const standIn = function () {
     const module = name.replace(/[./].*/, "");
     const alternative = alternatives[module];
     const error = new Error(`${name} is not supported by cocache${alternative ? `; ${alternative}` : ""}`);
     throw Object.assign(missingOnWorkerd.includes(module) ? error : gap(error), { code: "ERR_METHOD_NOT_IMPLEMENTED" });
   };
+  standIns.add(standIn);
+  return standIn;
 }
 
 /**
@@ -55,5 +60,4 @@ function refuse(target, owner, names) {
   return target;
 }
 
-// Some clients of HTTP APIs refuse to start without the class WebSocket.
-module.exports = { gap, refuse, unsupported, WebSocket: unsupported("WebSocket") };
+module.exports = { gap, refuse, standIns, unsupported, WebSocket: unsupported("WebSocket") };

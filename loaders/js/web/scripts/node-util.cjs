@@ -98,7 +98,26 @@ promisify.custom = customPromisify;
 /** @param {"inspect" | "format" | "formatWithOptions" | "stripVTControlCharacters"} name @returns {Callable} */
 const formatter = (name) => (...args) => require("./node-inspect.gen.js")[name](...args); // the library is large
 
+/** @type {Record<string, (value: unknown) => boolean>} Node.js 23 has removed these */
+const legacyTests = {
+  isBoolean: (value) => typeof value === "boolean",
+  isBuffer: (value) => require("./node-buffer.cjs").Buffer.isBuffer(value),
+  isDate: (value) => value instanceof Date,
+  isError: (value) => value instanceof Error,
+  isFunction: (value) => typeof value === "function",
+  isNull: (value) => value === null,
+  isNullOrUndefined: (value) => value == null,
+  isNumber: (value) => typeof value === "number",
+  isObject: (value) => value !== null && typeof value === "object",
+  isPrimitive: (value) => Object(value) !== value,
+  isRegExp: (value) => value instanceof RegExp,
+  isString: (value) => typeof value === "string",
+  isSymbol: (value) => typeof value === "symbol",
+  isUndefined: (value) => value === undefined,
+};
+
 const util = {
+  ...legacyTests,
   promisify,
   inspect: Object.assign(formatter("inspect"), { custom: Symbol.for("nodejs.util.inspect.custom") }),
   format: formatter("format"),

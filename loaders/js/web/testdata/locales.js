@@ -55,7 +55,9 @@ const groups = {
   options: [describe, generate(() => [anyTag(), { ...pick(values), ...pick(values) }])],
   invalid: [describe, [[], [""], [null], [1], [{}], ["en", null], ...invalid.map((tag) => [tag])]],
   members: [members, [[]]],
-  unregistered: [supported, words("xx xx-US cimode default DE-informal").map((tag) => [tag])],
+  unregistered: [supported, words("xx xx-US cimode default").map((tag) => [tag])],
+  // Known difference: formatters refuse an unregistered variant, so supportedLocalesOf omits it.
+  variant: [(tag) => `${Intl.getCanonicalLocales(tag)}`, [["DE-informal"]]],
 };
 
 console.log(JSON.stringify(Object.entries(groups).map(([name, [f, calls]]) => ({

@@ -84,6 +84,6 @@ export const load = suite({
     () => assert.notStrictEqual(NaN, NaN), () => assert.fail(), () => assert(false, new RangeError("r"))),
   timers: async () => [await sleep(1, "v"), await errors(() => sleep(1e4, 0, { signal: AbortSignal.timeout(1) })),
     await new Promise((resolve) => setImmediate(resolve, "i")), await new Promise((resolve) => process.nextTick(resolve, "t"))],
-  constants: () => [STATUS_CODES[404], os.EOL, os.constants.signals.SIGTERM],
+  constants: () => [STATUS_CODES[404], os.EOL, os.platform(), os.type(), os.constants.signals.SIGTERM],
   "built-in prototypes are unchanged": () => [Array, Object, Function, String].map((type) => Object.keys(type.prototype)),
 })

@@ -1,0 +1,232 @@
+package guest_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// expectInBundles checks the value of an expression after some statements, in a plain and in a minified bundle.
+func expectInBundles(t *testing.T, statements, expression, want string) {
+	t.Helper()
+	source := statements + "\nexport const load = async () => String((" + expression + "))"
+	for _, minify := range []bool{false, true} {
+		if got := resultWithSettings(t, bundleWithLibrary(t, source, "", minify)); got != want {
+			t.Errorf("%s\nminified: %t, got %q, want %q", source, minify, got, want)
+		}
+	}
+}
+
+// expectInEveryForm also checks the script without bundling it.
+func expectInEveryForm(t *testing.T, statements, expression, want string) {
+	t.Helper()
+	expectInBundles(t, statements, expression, want)
+	source := statements + "\nexport const load = async () => String((" + expression + "))"
+	if got := resultWithSettings(t, source); got != want {
+		t.Errorf("%s\ngot %q, want %q", source, got, want)
+	}
+}
+
+// resultWithSettings is resultOf with the setting STAGE=live.
+func resultWithSettings(t *testing.T, source string) string {
+	t.Helper()
+	program, err := guest.Compile("a.js", []byte(source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := &guest.Script{Program: program, Codec: "string", Settings: map[string]string{"STAGE": "live"}}
+	out, err := script.Run(t.Context(), &cannedHost{}, guest.Call{Requests: []loader.Request{{Key: "k"}}})
+	if err != nil {
+		return err.Error()
+	}
+	return string(out[0].Result.Value)
+}
+
+func TestFeatureTestsTellTheTruth(t *testing.T) {
+	for _, test := range []string{
+		`typeof Intl.Segmenter === "function"`,
+		`"DisplayNames" in Intl`,
+		`Intl.supportedValuesOf?.("unit")`,
+		`Intl.DateTimeFormat.prototype.formatRange`,
+		`"selectRange" in Intl.PluralRules.prototype`,
+		`new Intl.Locale("de").getCalendars?.()`,
+		`(() => { try { return new RegExp("\\p{RGI_Emoji}", "v") } catch {} })()`,
+		`(() => { try { return new Intl.NumberFormat("cs") } catch {} })()`,
+		`typeof WebSocket !== "undefined"`,
+		`"WebSocket" in globalThis`,
+		`self.WebSocket`,
+		`["WebSocket", "WebAssembly"].some((name) => globalThis[name])`,
+		`(() => { const { WebSocket, URL } = globalThis; return URL && WebSocket })()`,
+		`(() => { try { return new WebSocket("wss://a.test") } catch {} })()`,
+		`typeof process.kill === "function"`,
+		`globalThis.process?.exit?.(1)`,
+		`"chdir" in process`,
+		`console.Console`,
+	} {
+		expectInEveryForm(t, "", "("+test+`) ? "present" : "missing"`, "missing")
+	}
+	const formatAll = `["NumberFormat", "DateTimeFormat", "ListFormat", "RelativeTimeFormat"].map((name) =>
+		Intl[name].supportedLocalesOf(["cs", "de", "de-CH", "de-informal"]).map((l) => new Intl[name](l).resolvedOptions().locale))`
+	expectInEveryForm(t, "", formatAll, "de,de,de,de")
+	expectInEveryForm(t, "", `Intl.NumberFormat.supportedLocalesOf(["en-u-nu-thai", "en-u-nu-latn"])`, "en-u-nu-latn")
+}
+
+func TestFeatureTestsOfNodeModules(t *testing.T) {
+	const imports = `import os from "node:os"; import * as zlib from "zlib"; import fs from "fs"; import https from "https"
+		import { createCipheriv, createHash } from "node:crypto"; import { Writable } from "stream";`
+	for test, want := range map[string]string{
+		`typeof zlib.gzipSync`:                              "undefined",
+		`typeof createCipheriv`:                             "undefined",
+		`typeof createHash`:                                 "function",
+		`typeof createHash("md5").pipe`:                     "undefined",
+		`typeof https.globalAgent`:                          "undefined",
+		`["hostname", "platform"].map((n) => typeof os[n])`: "undefined,function",
+		`["gzipSync" in zlib, "existsSync" in fs]`:          "false,true",
+		`os.hostname?.() ?? "unknown"`:                      "unknown",
+		`(os.hostname ?? os.type)()`:                        "Linux",
+		`(os.hostname || os.platform)()`:                    "linux",
+		`os.cpus ? os.cpus().length : 1`:                    "1",
+		`[!fs.promises.readFile, !!Writable.toWeb]`:         "true,false",
+		`[os.cpus === undefined, null != os.cpus]`:          "true,false",
+		`os.EOL && os.cpus ? "present" : "missing"`:         "missing",
+
+		// Other values of the same names are unaffected.
+		`[typeof hostname, "type" in { type: undefined }, "type" in Response.prototype, { cpus: 2 }.cpus || 1]`: "undefined,true,true,2",
+	} {
+		expectInBundles(t, imports, test, want)
+	}
+	expectInBundles(t, strict+imports, `[typeof zlib.gzipSync, typeof WebSocket]`, "function,function")
+}
+
+func TestStandInsCanBeWrappedAndExtended(t *testing.T) {
+	const source = `import fs from "fs"; import net from "net"; import { promisify } from "util"
+		const read = promisify(fs.readFile), stat = fs.statSync.bind(fs), native = fs.realpathSync.native
+		class Connection extends net.Socket {}
+		class Channel extends WebSocket {}`
+	expectInBundles(t, source, `await read("a").catch((error) => error.code)`, "ERR_METHOD_NOT_IMPLEMENTED")
+}
+
+// Bundles of release 0.5.0 got these from unenv. The expected results are those of Node.js 20.
+func TestFunctionsThatUnenvHad(t *testing.T) {
+	const source = `import assert from "assert"; import util from "util"
+		const values = [true, Buffer.of(), new Date(), new Error(), Object, null, 1, /a/, "", Symbol(), undefined]
+		const tests = "Boolean Buffer Date Error Function Null NullOrUndefined Number Object Primitive RegExp String Symbol Undefined"
+		const outcome = ([name, ...values]) => { try { return assert[name](...values) ?? "ok" } catch (error) { return error.code } }`
+	expectInBundles(t, source, `tests.split(" ").map((name) => values.flatMap((v, i) => util["is" + name](v) ? i : []).join("+"))`,
+		"0,1,2,3,4,5,5+10,6,1+2+3+7,0+5+6+8+9+10,7,8,9,10")
+	expectInBundles(t, source, `[["match", "a", /a/], ["doesNotMatch", "a", /b/], ["ifError", null]].map(outcome)`, "ok,ok,ok")
+	expectInBundles(t, source, `[["match", "a", /b/], ["doesNotMatch", "a", /a/], ["ifError", 0]].map(outcome)`,
+		"ERR_ASSERTION,ERR_ASSERTION,ERR_ASSERTION")
+}
+
+func TestOptionalImportsOfNodeModules(t *testing.T) {
+	for statements, want := range map[string]string{
+		`let m; try { m = require("fs") } catch {}`:                                "undefined",
+		`let m; try { m = require("node:zlib") } catch {}`:                         "undefined",
+		`let m; try { require("os") } catch {} try { m = require("os") } catch {}`: "undefined",
+		`let m; try { m = await import("node:child_process") } catch {}`:           "undefined",
+		`const m = await import("fs/promises").catch(() => undefined)`:             "undefined",
+		`let m; try { m = require("path") } catch {}`:                              "object",
+		`const m = require("fs")`:                                                  "object",
+		`const m = await import("fs")`:                                             "object",
+		strict + `let m; try { m = require("fs") } catch {}`:                       "object",
+	} {
+		expectInBundles(t, statements, "typeof m", want)
+	}
+	// Each file gets its own answer.
+	const source = `import library from "library"; let m; try { m = require("fs") } catch {}
+		export const load = () => [typeof m, library].join()`
+	expectResult(t, bundleWithLibrary(t, source, `module.exports = require("fs").existsSync("a")`, false), "undefined,false")
+}
+
+func TestShimsOfProcess(t *testing.T) {
+	for _, shim := range []string{
+		`globalThis.process ??= SHIM`,
+		`globalThis.process ||= SHIM`,
+		`self["process"] ??= SHIM`,
+		`globalThis.process = globalThis.process || SHIM`,
+		`globalThis.process = globalThis.process ?? SHIM`,
+		`if (typeof process === "undefined") globalThis.process = SHIM`,
+		`if ("object" != typeof process) { const shim = SHIM; globalThis.process = shim }`,
+		`if (typeof process !== "undefined") console.log("found"); else globalThis.process = SHIM`,
+		`if (!globalThis.process) globalThis.process = SHIM`,
+		`if (globalThis.process === undefined) globalThis.process = SHIM`,
+		`if (!globalThis.process?.env) globalThis.process = SHIM`,
+		`if (!("process" in globalThis)) Object.defineProperty(globalThis, "process", { value: SHIM })`,
+		`if (!globalThis.process) Object.assign(globalThis, { process: SHIM })`,
+		`(function (root) { root.process ??= SHIM })(globalThis)`,
+		`(function () { if (globalThis.process) return; globalThis.process = SHIM })()`,
+		`globalThis.process ??= {}; globalThis.process.env ??= SHIM.env`,
+		`globalThis.process ??= {}; process.env = process.env || SHIM.env`,
+		`globalThis.process ??= SHIM; globalThis.process ??= { env: { REGION: "second" } }`,
+		`var process = globalThis.process || SHIM`,
+		`const process = typeof globalThis.process === "undefined" ? SHIM : globalThis.process`,
+		strict + `globalThis.process ??= SHIM`,
+	} {
+		shim = strings.ReplaceAll(shim, "SHIM", `{ env: { REGION: "eu", STAGE: "test" } }`)
+		expectInEveryForm(t, shim, `[process.env.REGION, { ...process.env }.STAGE, process.cwd()]`, "eu,live,/")
+	}
+	for _, replacement := range []string{
+		`globalThis.process = SHIM`,
+		`var process = SHIM`,
+		`var process = process || SHIM`,
+		`if (typeof process === "undefined") var process = SHIM`,
+	} {
+		replacement = strings.ReplaceAll(replacement, "SHIM", `{ env: { REGION: "eu" } }`)
+		expectInEveryForm(t, replacement, `JSON.stringify(process) + typeof process.cwd`, `{"env":{"REGION":"eu"}}undefined`)
+	}
+}
+
+func TestShimsOfOtherGlobals(t *testing.T) {
+	for _, c := range []struct{ shim, expression, want string }{
+		{`globalThis.Buffer ??= { isBuffer: () => "own" }`, `[Buffer.isBuffer(), Buffer.from("a").toString("hex")]`, "own,61"},
+		{`if (typeof setImmediate !== "function") globalThis.setImmediate = () => "own"`, `setImmediate()`, "own"},
+		{`globalThis.WebSocket ??= class { state = "own" }`, `new WebSocket().state`, "own"},
+		{`globalThis.caches ||= { default: "own" }`, `caches.default`, "own"},
+		{`Intl.Locale ??= class { language = "own" }`, `new Intl.Locale("en_US").language`, "own"},
+		{`if (!Intl.ListFormat) Intl.ListFormat = class { format = () => "own" }`, `new Intl.ListFormat("cs").format()`, "own"},
+		{`if (!("PluralRules" in Intl)) Intl.PluralRules = class { select = () => "own" }`, `new Intl.PluralRules().select()`, "own"},
+		{`globalThis.AsyncLocalStorage ??= class { run = () => "own" }`, `new AsyncLocalStorage().run(1, () => "built in")`, "built in"},
+	} {
+		expectInEveryForm(t, c.shim, c.expression, c.want)
+	}
+	expectInBundles(t, `import { Buffer as B } from "node:buffer"; globalThis.Buffer ??= B`, `[Buffer === B, Buffer.of(97)]`, "true,a")
+}
+
+func TestOnlyAShimMissesTheGlobals(t *testing.T) {
+	const stage = `typeof process === "undefined" ? "none" : process.env.STAGE`
+	for _, c := range []struct{ statements, expression, want string }{
+		{`export function unused() { globalThis.process ??= { env: {} } }`, stage, "live"},
+		{`const early = ` + stage + `; globalThis.process ??= { env: {} }`, "early", "live"},
+		{`if (process.env) process.env = { STAGE: "own" }`, stage, "own"},
+		{`if (typeof process !== "undefined") globalThis.process = undefined`, stage, "none"},
+		{`const o = {}; if (typeof Buffer !== "undefined") o.Buffer = Buffer; else o.Buffer = Array`, `o.Buffer === Buffer`, "true"},
+		{`const o = { env: process.env }; o.env ??= {}`, `o.env === process.env`, "true"},
+		{`const o = {}; o.env ??= {}; o.process ||= { env: {} }`, `JSON.stringify(o)`, `{"env":{},"process":{"env":{}}}`},
+		{`const pick = (env) => (env ||= {})`, `pick(process.env) === process.env`, "true"},
+		{`const p = globalThis.process ?? { env: {} }; process.env.LATE = "1"`, `[p.env.STAGE, p.env.LATE]`, "live,1"},
+	} {
+		expectInEveryForm(t, c.statements, c.expression, c.want)
+	}
+}
+
+func TestStyleSheetIsAnEmptyObject(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"a.js":       {Data: []byte(`import "./effect.css"; import style from "./used.css"; export const load = () => JSON.stringify(style)`)},
+		"effect.css": {Data: []byte(`p { background: url(missing.png) }`)},
+		"used.css":   {Data: []byte(`p { color: red }`)},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	script, warnings, err := guest.Bundle(filepath.Join(dir, "a.js"), "bundle.js", false)
+	if err != nil || len(warnings) != 1 || !strings.HasPrefix(warnings[0], "used.css is imported as an empty object") {
+		t.Fatalf("warnings = %q, error = %v", warnings, err)
+	}
+	expectResult(t, string(script), "{}")
+}
