@@ -164,9 +164,9 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	if exports.Handler {
 		l.isHandler = true
-		l.expectsStandIn = exports.NamesStandIn
+		l.expectsStandInHost = exports.NamesStandInHost
 		for _, setting := range s.Capabilities.Settings {
-			l.expectsStandIn = l.expectsStandIn || strings.Contains(setting, caller.StandInHost)
+			l.expectsStandInHost = l.expectsStandInHost || strings.Contains(setting, caller.StandInHost)
 		}
 		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
 	}
@@ -257,8 +257,8 @@ type single struct {
 	isHandler bool // the script has a fetch handler; set by Open
 	reruns    reruns
 	state     atomic.Pointer[generation] // of pooled state
-	// expectsStandIn reports that the handler was written for release 0.5.0, whose request it gets; set by Open.
-	expectsStandIn bool
+	// expectsStandInHost reports that the handler was written for release 0.5.0, whose request it gets; set by Open.
+	expectsStandInHost bool
 	// stateDropped limits the messages about a new generation.
 	stateDropped notice.Notice
 	// extended limits the warnings that a call got more time.
@@ -278,7 +278,7 @@ func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	call := guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)}
 	switch asked := caller.RequestOf(ctx); {
 	case !l.isHandler:
-	case asked.Origin != "" && l.expectsStandIn:
+	case asked.Origin != "" && l.expectsStandInHost:
 		asked.Origin = caller.StandInOrigin
 		ctx = caller.With(ctx, &caller.Caller{Headers: call.Headers, Request: asked})
 		call.URL, call.WithoutHost = asked.Origin+asked.Target, true

@@ -40,7 +40,7 @@ type Program struct {
 	main     *goja.Program
 	platform *web.Platform
 
-	namesStandIn bool // see Exports
+	namesStandInHost bool // see Exports
 
 	directive   string // on fallbacks
 	gapWarnings *gapWarnings
@@ -80,7 +80,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, namesStandIn: namesStandIn(code), directive: directive, gapWarnings: new(gapWarnings)}, nil
+	return &Program{main: main, platform: platform, namesStandInHost: namesStandInHost(code), directive: directive, gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

@@ -84,15 +84,15 @@ type Exports struct {
 	Bytes bool
 	// Handler reports that the script has a fetch handler instead of load.
 	Handler bool
-	// NamesStandIn reports that its code has the host name loader.invalid.
-	NamesStandIn bool
+	// NamesStandInHost reports that its code has the host name loader.invalid.
+	NamesStandInHost bool
 }
 
 // Inspect runs the script's top level and reports what it exports. It fails
 // when there is no load, or no default export for a call that is to derive.
 func (s *Script) Inspect(ctx context.Context, h Host, c Call) (e Exports, err error) {
 	err = s.within(ctx, h, c, func(_ *run, entry entry) error {
-		e = Exports{LoadAll: entry.loadAll != nil, Bytes: entry.bytes, Handler: entry.handler, NamesStandIn: s.Program.namesStandIn}
+		e = Exports{LoadAll: entry.loadAll != nil, Bytes: entry.bytes, Handler: entry.handler, NamesStandInHost: s.Program.namesStandInHost}
 		return nil
 	})
 	return e, err

@@ -30,8 +30,8 @@ func isRouter(o *goja.Object) bool {
 // standInLiteral matches caller.StandInHost in a string or a regular expression, but not a property of a variable.
 var standInLiteral = lazy.Regexp(`["'\x60/]loader\.invalid\b|\bloader\\+\.invalid\b`)
 
-// namesStandIn takes translated code, in which a remaining comment has its own lines.
-func namesStandIn(code string) bool {
+// namesStandInHost takes translated code, in which a remaining comment has its own lines.
+func namesStandInHost(code string) bool {
 	for line := range strings.Lines(code) {
 		line = strings.TrimSpace(line)
 		isComment := strings.HasPrefix(line, "//") || strings.HasPrefix(line, "/*") || strings.HasPrefix(line, "*")

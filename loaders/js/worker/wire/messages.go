@@ -216,7 +216,7 @@ func (m *Result) code(c *coder) {
 	c.flag(&m.Exports.LoadAll)
 	c.flag(&m.Exports.Bytes)
 	c.flag(&m.Exports.Handler)
-	c.flag(&m.Exports.NamesStandIn)
+	c.flag(&m.Exports.NamesStandInHost)
 	list(c, &m.Outcomes, c.outcome)
 	number(c, &m.CPU)
 	c.flag(&m.Grown)
