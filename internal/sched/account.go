@@ -13,9 +13,8 @@ type Account struct {
 	backlog   backlog
 
 	// See pacing.go.
-	firstInLine    chan struct{}
-	pacedUntil     time.Time
-	endsSinceStart int
+	line        line
+	queuedTasks int
 
 	// See priority.go.
 	costs    costs
@@ -52,7 +51,7 @@ func (s *Scheduler) Account(o AccountOptions) *Account {
 		t.share = o.Share
 	}
 	t.accounts++
-	return &Account{scheduler: s, tenant: t, opts: o, firstInLine: make(chan struct{}, 1)}
+	return &Account{scheduler: s, tenant: t, opts: o, line: line{first: make(chan struct{}, 1), vacated: make(chan struct{}, 1)}}
 }
 
 // Close forgets the tenant if this was its last account, once it is within its cap.

@@ -4,7 +4,8 @@ package sched
 // would not be stored, and computing them would delay every later load too.
 //
 // It needs no model of the CPUs. While loads are queued, the loader is working as fast as it can, so the
-// time between two completions tells how long each load ahead in the queue will take.
+// time between two completions tells how long each load ahead in the queue will take. Other keys may be
+// cheaper, so the first refusal is always that of a load that has been waiting itself.
 
 import (
 	"cmp"
@@ -35,6 +36,7 @@ type backlog struct {
 	windowStart time.Time
 	completions int
 	intervals   [2]time.Duration // between two completions, in the last two windows
+	overloaded  bool             // a queued load has been refused
 }
 
 // load is one call of Run. It may have several tasks, one after another.
@@ -42,6 +44,8 @@ type load struct {
 	account  *Account
 	deadline time.Time // for as long as it is queued
 	limit    time.Time // even if it is running; late enough for an endless loop to reach its timeout first
+	ready    time.Time // when it entered, or last returned from I/O
+	started  time.Time // when it left the line; zero unless it is paced
 	refuse   context.CancelCauseFunc
 	paced    bool
 	isBatch  bool  // a refusal only repeats it
@@ -92,7 +96,7 @@ func (l *load) enter(now time.Time, isAwaited bool) bool {
 	if !b.windowStart.IsZero() {
 		b.review(now) // or a pause in the loads could count as the time between two completions
 	}
-	if b.interval() > 0 && !isAwaited {
+	if b.overloaded && !isAwaited {
 		ahead := 0
 		for _, other := range b.loads {
 			if other.hasPriority() {
@@ -103,14 +107,14 @@ func (l *load) enter(now time.Time, isAwaited bool) bool {
 			return false
 		}
 	}
-	l.paced = l.account.isPaced() && !isAwaited
+	l.ready, l.paced = now, l.account.isPaced() && !isAwaited
 	b.loads = append(b.loads, l)
 	return true
 }
 
 func (l *load) run(ctx context.Context, maxWait time.Duration, run func(context.Context) error) (err error) {
 	defer func() { l.leave(err == nil, ctx.Err() == nil && !errors.Is(err, loader.ErrNotStarted)) }()
-	if l.paced && !l.account.awaitStart(ctx, maxWait) {
+	if l.paced && !l.awaitStart(ctx, maxWait) {
 		return cmp.Or(ctx.Err(), loader.ErrNotStarted)
 	}
 	return run(ctx)
@@ -126,7 +130,7 @@ func (l *load) leave(succeeded, completed bool) {
 		a.costs.add(l.task.used)
 	}
 	if completed {
-		a.endsSinceStart++
+		a.line.noteEnd(now, l.task)
 		b.noteCompletion(now)
 		b.review(now)
 	}
@@ -134,7 +138,14 @@ func (l *load) leave(succeeded, completed bool) {
 
 // isQueued reports whether the load waits for its start, its engine or a turn, and not for I/O.
 func (l *load) isQueued() bool {
-	return l.task == nil || l.task.ended || l.task.job.state == waiting
+	return l.task == nil || l.task.ended || l.task.job.state == waiting || l.task.turn != nil
+}
+
+// noteReady accepts a nil load.
+func (l *load) noteReady() {
+	if l != nil {
+		l.ready = time.Now()
+	}
 }
 
 // isRefusable reports false for a batch's load that has started, which could otherwise be repeated without end.
@@ -163,7 +174,7 @@ func (b *backlog) takesTooLong(ahead int, left time.Duration, share float64) boo
 // review starts or stops measuring the pace, and refuses the queued loads that cannot finish in time.
 // Loads without priority count for neither, or an endless loop could cause the refusal of ordinary ones.
 func (b *backlog) review(now time.Time) {
-	if now.Sub(b.reviewed) < tick {
+	if now.Sub(b.reviewed) < tick && len(b.loads) > 0 {
 		return
 	}
 	b.reviewed = now
@@ -172,13 +183,22 @@ func (b *backlog) review(now time.Time) {
 	} else if b.windowStart.IsZero() {
 		b.windowStart = now
 	}
-	ahead := 0
+	needingCPU, waitingForIO := 0, 0
 	for _, l := range b.loads {
+		ahead := needingCPU
+		if l.task == nil { // its own I/O is still to come, and theirs stands for that time
+			ahead += waitingForIO
+		}
+		hasWaited := l.isQueued() && (b.overloaded || now.Sub(l.ready) >= paceWindow)
 		switch {
-		case l.isQueued() && l.isRefusable() && b.takesTooLong(ahead, l.deadline.Sub(now), queuedLoadShare):
+		case hasWaited && l.isRefusable() && b.takesTooLong(ahead, l.deadline.Sub(now), queuedLoadShare):
 			l.refuse(loader.ErrNotStarted)
-		case l.hasPriority():
-			ahead++
+			b.overloaded = true
+		case !l.hasPriority():
+		case l.isQueued() || !l.task.since.IsZero():
+			needingCPU++
+		default:
+			waitingForIO++
 		}
 	}
 }

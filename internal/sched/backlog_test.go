@@ -37,17 +37,7 @@ func (o *outcomes) String() string {
 
 // loadKey runs a load that waits for its origin and then computes, like a Wasm call with one CPU for it.
 func (o *outcomes) loadKey(a *Account, origin, cost time.Duration) {
-	began, started := time.Now(), false
-	requests := []loader.Request{{LeaseEnd: began.Add(lease)}}
-	err := a.Run(context.Background(), requests, loadTimeout, func(ctx context.Context) error {
-		task, err := a.Start(ctx, requests)
-		if err != nil {
-			return err
-		}
-		defer task.End()
-		started = true
-		o.countStarted(1)
-		defer o.countStarted(-1)
+	o.load(a, 0, func(ctx context.Context, task *Task) error {
 		task.Block()
 		time.Sleep(origin)
 		task.Unblock()
@@ -62,6 +52,23 @@ func (o *outcomes) loadKey(a *Account, origin, cost time.Duration) {
 			task.Charge(TurnLength)
 		}
 		return nil
+	})
+}
+
+// load runs a load with one task, and counts its outcome.
+func (o *outcomes) load(a *Account, maxWait time.Duration, run func(context.Context, *Task) error) {
+	began, started := time.Now(), false
+	requests := []loader.Request{{LeaseEnd: began.Add(lease), MaxWait: maxWait}}
+	err := a.Run(context.Background(), requests, loadTimeout, func(ctx context.Context) error {
+		task, err := a.Start(ctx, requests)
+		if err != nil {
+			return err
+		}
+		defer task.End()
+		started = true
+		o.countStarted(1)
+		defer o.countStarted(-1)
+		return run(ctx, task)
 	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -204,23 +211,6 @@ func TestCappedLoadEndsWithItsLease(t *testing.T) {
 	}
 }
 
-func TestOnlyCostlyLoadsWaitForTheirStart(t *testing.T) {
-	const burst = 200
-	for cost, limits := range map[time.Duration][2]int{40 * time.Millisecond: {5, 40}, 2 * time.Millisecond: {burst, burst}} {
-		var o outcomes
-		withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
-			new(outcomes).loadKey(a, 0, cost)
-			new(outcomes).loadKey(a, 0, cost)
-			for range burst {
-				loads.Go(func() { o.loadKey(a, 200*time.Millisecond, cost) })
-			}
-		})
-		if o.stored != burst || o.mostStarted < limits[0] || o.mostStarted > limits[1] || o.slowest > burst*cost*21/20+250*time.Millisecond {
-			t.Errorf("loads of %v: %v", cost, &o)
-		}
-	}
-}
-
 func TestBacklogDefersABatchAndAdmitsWhatALoadAwaits(t *testing.T) {
 	withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
 		run := func(ctx context.Context, maxWait time.Duration, body func(context.Context) error) error {
@@ -353,7 +343,7 @@ func TestOneLowEstimateDoesNotReleaseTheLine(t *testing.T) {
 	if a.isPaced() {
 		t.Error("cheap loads are paced")
 	}
-	a.firstInLine <- struct{}{}
+	a.line.first <- struct{}{}
 	if !a.isPaced() {
 		t.Error("the loads in line would all start at once")
 	}

@@ -16,7 +16,7 @@
 // Any task can wait before it starts. A long computation can also wait later, if it calls
 // [Task.Yield] or runs in a [Process] of its own.
 //
-// Before it gets a task, a costly load waits until its loader has the capacity (pacing.go). One that would
+// A costly load also waits while enough of its loader's other loads need the CPUs (pacing.go). One that would
 // wait for too long is refused (backlog.go).
 //
 // The methods of a nil Scheduler, Account, Task or Process do nothing.
@@ -227,6 +227,7 @@ func (s *Scheduler) onTick() {
 	}
 	s.sampleProcesses(now)
 	for p := range s.processes {
+		p.job.account.grantTurns() // a task may have lost its priority
 		p.preempt(now)
 	}
 	s.dispatch()

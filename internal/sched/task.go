@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -27,6 +28,9 @@ type Task struct {
 	since     time.Time     // when it became runnable; zero while it is not
 	baseline  time.Duration // what its process had been charged then
 	estimated time.Duration // charged to the tenant in advance of Charge
+
+	turn     chan struct{} // nil unless it is queued after UnblockInTurn
+	queuedAt time.Time     // up to when paused includes that wait
 }
 
 // Start waits until the tenant may run a call for the requests, and returns it as a runnable task
@@ -128,8 +132,8 @@ func (t *Task) Yield(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// TakePausedTime returns for how long, since the last call, the task's process was paused because of
-// other tenants or the cap.
+// TakePausedTime returns for how long, since the last call, the task has waited for its turn, or its process
+// was paused because of other tenants or the cap.
 func (t *Task) TakePausedTime() (paused time.Duration) {
 	if t == nil {
 		return 0
@@ -137,8 +141,13 @@ func (t *Task) TakePausedTime() (paused time.Duration) {
 	s := t.job.account.scheduler
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	now := time.Now()
 	if t.process != nil {
-		t.process.countPause(time.Now())
+		t.process.countPause(now)
+	}
+	if t.turn != nil {
+		t.paused += now.Sub(t.queuedAt)
+		t.queuedAt = now
 	}
 	paused, t.paused = t.paused, 0
 	if paused > 0 {
@@ -158,7 +167,12 @@ func (t *Task) refuseIfLate() {
 func (t *Task) Block() { t.update(func() { t.blocks++ }) }
 
 // Unblock ends one Block. It does not wait.
-func (t *Task) Unblock() { t.update(func() { t.blocks-- }) }
+func (t *Task) Unblock() {
+	t.update(func() {
+		t.blocks--
+		t.load.noteReady()
+	})
+}
 
 // SetComputing makes the task runnable even if it is blocked. A script can compute while its
 // request is pending.
@@ -184,6 +198,9 @@ func (t *Task) End() {
 			return
 		}
 		t.ended = true
+		if t.turn != nil {
+			t.dequeue(time.Now())
+		}
 		if p := t.process; p != nil {
 			delete(p.tasks, t)
 			p.measure()
@@ -246,9 +263,12 @@ func (t *Task) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change()
-	t.setRunnable(!t.ended && (t.blocks == 0 || t.computing))
+	t.followState()
+	t.job.account.grantTurns()
 	s.dispatch()
 }
+
+func (t *Task) followState() { t.setRunnable(!t.ended && (t.blocks == 0 || t.computing)) }
 
 func (t *Task) setRunnable(runnable bool) {
 	if runnable != t.since.IsZero() {
@@ -257,6 +277,8 @@ func (t *Task) setRunnable(runnable bool) {
 	s, change := t.job.account.scheduler, -1
 	if t.since = (time.Time{}); runnable {
 		t.since, change = time.Now(), 1
+	} else {
+		wait.Notify(t.job.account.line.vacated)
 	}
 	t.setShort(runnable)
 	switch {

@@ -54,10 +54,16 @@ func (h *host) beginRequest() {
 }
 
 func (h *host) endRequest() {
-	h.task.Unblock()
+	h.task.UnblockInTurn()
 	h.woken.Store(time.Now().UnixNano())
 	h.asking.Add(-1)
 }
+
+// IsQueued reports whether AwaitTurn would wait.
+func (h *host) IsQueued() bool { return h.task.IsQueued() }
+
+// AwaitTurn waits until the call may continue after a request.
+func (h *host) AwaitTurn(ctx context.Context) { h.task.AwaitTurn(ctx) }
 
 func (h *host) noteDeadline(ctx context.Context) {
 	if context.Cause(ctx) == context.DeadlineExceeded {

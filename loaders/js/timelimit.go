@@ -14,7 +14,7 @@ const maxExtensions = maxAttempts - 1
 // overloaded during that period. Then the attempt continues for another period, because running it
 // again would repeat its requests when there is already too much to do. A period in which the
 // attempt itself waited for response buffers is like time in the queue, and does not count. Neither
-// does the time in which its worker was paused.
+// does the time in which its worker was paused, or it waited for its turn.
 //
 // A context that is derived from it reports the timeout only through context.Cause.
 type timeLimit struct {
@@ -58,7 +58,7 @@ func (t *timeLimit) expire() {
 	}
 }
 
-// makeUpForPauses adds the time in which the attempt's worker had to wait for the CPU, if there was any.
+// makeUpForPauses adds the time in which the attempt or its worker had to wait for the CPU, if there was any.
 func (t *timeLimit) makeUpForPauses() bool {
 	paused := t.attempt.task.TakePausedTime()
 	t.mu.Lock()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/dop251/goja"
 
@@ -51,6 +52,24 @@ type scheduler struct {
 type processor interface {
 	Occupy(context.Context) error
 	Vacate()
+}
+
+// queue is implemented by a Host that can make a call wait for older ones after a request. The request's result
+// arrives first, so that the call's timers can stand still meanwhile.
+type queue interface {
+	IsQueued() bool
+	AwaitTurn(context.Context)
+}
+
+// awaitTurn returns how long the call has waited.
+func (c *callState) awaitTurn() time.Duration {
+	q, ok := c.host.(queue)
+	if !ok || !q.IsQueued() {
+		return 0
+	}
+	began := time.Now()
+	q.AwaitTurn(c.ctx)
+	return time.Since(began)
 }
 
 // unwind is the panic that ends a suspended call. Such a call does not hold the lock, so it
@@ -155,8 +174,12 @@ func (r *run) suspend(promise *goja.Promise, what string) (finish func() error, 
 	if asleep {
 		c.reportSleep(Awake)
 	}
+	waited := c.awaitTurn()
 	if err := r.lock(c); err != nil {
 		panic(unwind{err})
+	}
+	for _, t := range c.timers {
+		t.due = t.due.Add(waited)
 	}
 	return finish, nil
 }

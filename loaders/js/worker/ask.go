@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -15,6 +16,8 @@ type remoteHost struct {
 	call  uint64
 	ctx   context.Context // the call's
 	slots chan struct{}   // one element per unanswered request
+
+	queued atomic.Bool // a reply has said that the call must await its turn
 }
 
 // Fetch is that of guest.Host: the host does it.
@@ -36,6 +39,16 @@ func (h *remoteHost) Get(ctx context.Context, namespace, key string) (capability
 		return capability.Read{}, false, err
 	}
 	return reply.Read, reply.Found, reply.Err
+}
+
+// IsQueued reports whether the call must await its turn.
+func (h *remoteHost) IsQueued() bool { return h.queued.Load() }
+
+// AwaitTurn waits until the host lets the call continue, or ctx ends.
+func (h *remoteHost) AwaitTurn(ctx context.Context) {
+	h.queued.Store(false)
+	// If the question fails, the call or the worker is ending.
+	_, _ = h.exchange(ctx, func(id uint64) wire.Message { return &wire.Turn{CallID: h.call, ID: id} })
 }
 
 // Log is that of guest.Host.
@@ -74,6 +87,9 @@ func (h *remoteHost) exchange(ctx context.Context, question func(id uint64) wire
 	}
 	select {
 	case r := <-reply:
+		if r.Queued {
+			h.queued.Store(true)
+		}
 		return r, nil
 	case <-ctx.Done():
 		h.send(&wire.Cancel{CallID: h.call, ID: id})

@@ -70,6 +70,12 @@ func (e *SharedExitError) Error() string {
 
 func (e *SharedExitError) Unwrap() []error { return []error{guest.ErrDisplaced, e.Cause} }
 
+// queue is implemented by a guest.Host that can make a call wait for older ones after a request.
+type queue interface {
+	IsQueued() bool
+	AwaitTurn(context.Context)
+}
+
 // call is the host's record of a call that the worker is running.
 type call struct {
 	ctx       context.Context
@@ -79,7 +85,7 @@ type call struct {
 	maxOutput int64
 	result    chan *wire.Result
 	slots     chan struct{}  // one element per request being performed
-	bodySlot  chan struct{}  // the same for a ReadBody, which must not wait for those
+	bodySlot  chan struct{}  // the same for a ReadBody or a Turn, which must not wait for those
 	users     sync.WaitGroup // goroutines that use host
 	// holdsBodies is false for pooled state, where a script may read a response after its call.
 	holdsBodies bool

@@ -70,6 +70,12 @@ func (p *Process) dispatch(m wire.Message) error {
 		})
 	case *wire.ReadBody:
 		p.answer(c, c.bodySlot, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
+	case *wire.Turn:
+		p.answer(c, c.bodySlot, m.ID, func(ctx context.Context, _ *wire.Reply) {
+			if q, ok := c.host.(queue); ok {
+				q.AwaitTurn(ctx)
+			}
+		})
 	case *wire.Query:
 		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
 	case *wire.Get:
@@ -119,6 +125,9 @@ func (p *Process) answer(c *call, slots chan struct{}, id uint64, perform func(c
 		stack.Grow()
 		r := &wire.Reply{ID: id}
 		perform(ctx, r)
+		if q, ok := c.host.(queue); ok {
+			r.Queued = q.IsQueued()
+		}
 		// A canceled request gets no reply, which the script would take for the origin's failure.
 		if ctx.Err() == nil {
 			p.send(ctx, r)

@@ -33,6 +33,7 @@ const (
 	queryKind
 	unloadKind
 	readBodyKind
+	turnKind
 )
 
 func kindOf(m Message) kind {
@@ -55,6 +56,8 @@ func kindOf(m Message) kind {
 		return queryKind
 	case *ReadBody:
 		return readBodyKind
+	case *Turn:
+		return turnKind
 	case *Reply:
 		return replyKind
 	case *Cancel:
@@ -90,6 +93,8 @@ func newMessage(k kind) Message {
 		return new(Query)
 	case readBodyKind:
 		return new(ReadBody)
+	case turnKind:
+		return new(Turn)
 	case replyKind:
 		return new(Reply)
 	case logKind:
@@ -301,7 +306,15 @@ func (m *ReadBody) code(c *coder) {
 	c.uint(&m.FetchID)
 }
 
-// Reply answers a Fetch, a ReadBody, a Get or a Query.
+// Turn follows a Reply that is Queued. Its own Reply comes when the call may continue.
+type Turn struct{ CallID, ID uint64 }
+
+func (m *Turn) code(c *coder) {
+	c.uint(&m.CallID)
+	c.uint(&m.ID)
+}
+
+// Reply answers a Fetch, a ReadBody, a Get, a Query or a Turn.
 type Reply struct {
 	ID       uint64
 	Err      error
@@ -310,6 +323,7 @@ type Reply struct {
 	Read     capability.Read
 	Found    bool
 	Rows     []byte
+	Queued   bool // the call must ask for its Turn before it continues
 }
 
 func (m *Reply) code(c *coder) {
@@ -330,6 +344,7 @@ func (m *Reply) code(c *coder) {
 	number(c, &m.Read.TTL)
 	c.uint(&m.Read.Version)
 	c.flag(&m.Found)
+	c.flag(&m.Queued)
 	if c.bytes(&m.Rows); len(m.Rows) == 0 {
 		m.Rows = nil
 	}
@@ -386,6 +401,8 @@ func CallOf(m Message) (id uint64, ok bool) {
 	case *Query:
 		return m.CallID, true
 	case *ReadBody:
+		return m.CallID, true
+	case *Turn:
 		return m.CallID, true
 	case *Log:
 		return m.CallID, true

@@ -40,6 +40,7 @@ var messages = []Message{
 		ID: 9, Err: &capability.NetworkError{Err: errors.New("away")}, Found: true, Response: capability.FetchResponse{Status: 200, StatusText: "OK", Redirected: true, URL: "u", Header: http.Header{}, Body: []byte{}},
 		Read: capability.Read{Value: "v", Codec: "raw", TTL: 5, Version: 6},
 	},
+	&Reply{ID: 9, Queued: true, Response: capability.FetchResponse{Header: http.Header{}, Body: []byte{}}}, &Turn{CallID: 3, ID: 10},
 	&Log{Level: slog.LevelDebug, Line: "l"},
 }
 
