@@ -17,8 +17,8 @@ import (
 //
 // It supports the commands of miniredis. Those that cocache sends take the same time with any number
 // of keys, except SCAN. Transactions, other databases and scripts that use more than Lua's string,
-// table and math functions take time in proportion to the number of keys. Reading the TTL of a key
-// can abort another client's transaction that watches it.
+// table and math functions take time in proportion to the number of keys. After the first WATCH,
+// so do commands that read or set a TTL.
 type Server struct {
 	redis    *miniredis.Miniredis
 	executor *executor

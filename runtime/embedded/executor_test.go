@@ -80,7 +80,7 @@ func TestWatchSeesWritesButNotReads(t *testing.T) {
 	onBothServers(t, func(t *testing.T, server *Server) {
 		watcher, other := connect(t, server.Dial), connect(t, server.Dial)
 		other.want("SET k 1 PX 60000", "OK")
-		for command, want := range map[string]string{"GET k": "*1\r\n", "INCR k": "*-1\r\n"} {
+		for command, want := range map[string]string{"GET k": "*1\r\n", "PTTL k": "*1\r\n", "INCR k": "*-1\r\n"} {
 			watcher.want("WATCH k", "OK")
 			time.Sleep(time.Second)
 			other.do(strings.Fields(command)...)

@@ -14,6 +14,9 @@ func (k *keyspace) withTTLs(command []string, dispatch func()) {
 	switch name := strings.ToUpper(command[0]); name {
 	case "SET", "SETEX", "PSETEX", "GETEX", "RESTORE", "TTL", "PTTL",
 		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "EXPIRETIME", "PEXPIRETIME":
+		if k.watched { // shifting a TTL would abort the transactions that watch the key
+			k.catchUp()
+		}
 		if age := k.now - k.epoch; age > 0 && len(command) > 1 {
 			k.shiftTTL(command[1], -age)
 			defer k.shiftTTL(command[1], age)
@@ -22,6 +25,8 @@ func (k *keyspace) withTTLs(command []string, dispatch func()) {
 		k.expire(math.MaxInt)
 	case "EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "EXEC", "FLUSHALL", "FLUSHDB", "SELECT", "SWAPDB", "MOVE", "COPY":
 		k.catchUp()
+	case "WATCH":
+		k.watched = true
 	default:
 		k.fieldsExpire = k.fieldsExpire || name == "HEXPIRE" || name == "HSETEX"
 		if k.fieldsExpire && strings.HasPrefix(name, "H") {

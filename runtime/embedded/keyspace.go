@@ -22,6 +22,7 @@ type keyspace struct {
 	epoch        time.Duration // the time from which miniredis's TTLs count; see expiry.go
 	deadlines    deadlines
 	fieldsExpire bool // a field of a hash has had a TTL
+	watched      bool // a client has sent WATCH
 
 	evictable    record // the head of a ring; its newer neighbour is the least recently used
 	used, pinned int64
