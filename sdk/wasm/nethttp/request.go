@@ -48,21 +48,16 @@ func convertRequest(req *http.Request) (wasm.Request, error) {
 	return request, err
 }
 
-// checkRequest refuses what the host would change or leave out. target is the path with the query.
+// checkRequest refuses what the host would change or leave out, unless the meaning stays the same. target is the path with the query.
 func checkRequest(req *http.Request, target string) error {
 	path, _, _ := strings.Cut(target, "?")
-	method := strings.ToUpper(req.Method)
 	switch {
-	case method != req.Method && slices.Contains([]string{"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS"}, method):
-		return unsupported("Request.Method in lower case", "write "+method)
 	case !strings.HasPrefix(path, "/"):
 		return unsupported("Request.URL.Opaque with a target other than a path", "set URL.Path")
 	case slices.ContainsFunc(strings.Split(path, "/"), isDotSegment):
 		return unsupported("Request.URL.Path with a segment . or ..", "resolve it, as URL.JoinPath does")
 	case len(req.Trailer) > 0:
 		return unsupported("Request.Trailer", "send a header")
-	case slices.Contains(req.TransferEncoding, "chunked"):
-		return unsupported("Request.TransferEncoding", "the service sends every body with its length")
 	case req.Header.Get("Upgrade") != "":
 		return unsupported("the Upgrade header", "it has no sockets")
 	}

@@ -34,33 +34,15 @@ func init() {
 	}
 }
 
-// defaultTransport refuses the settings of http.DefaultTransport that would change a result.
+// defaultTransport refuses a TLS configuration, because the host would skip its checks of the origin.
 type defaultTransport struct{ settings *http.Transport }
 
 func (d defaultTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	var err error
-	switch t := d.settings; {
-	case t.TLSClientConfig != nil && req.URL.Scheme == "https":
-		err = unsupported("Transport.TLSClientConfig", "set loader.fetch.tls")
-	case usesProxy(t, req):
-		err = unsupported("Transport.Proxy", "the service chooses the proxy")
-	case t.DisableCompression:
-		err = unsupported("Transport.DisableCompression", "the service decodes every body")
-	case t.ResponseHeaderTimeout != 0:
-		err = unsupported("Transport.ResponseHeaderTimeout", "set Client.Timeout")
-	default:
-		return Transport{}.RoundTrip(req)
+	if d.settings.TLSClientConfig != nil && req.URL.Scheme == "https" {
+		closeBody(req)
+		return nil, unsupported("Transport.TLSClientConfig", "set loader.fetch.tls")
 	}
-	closeBody(req)
-	return nil, err
-}
-
-func usesProxy(t *http.Transport, req *http.Request) bool {
-	if t.Proxy == nil {
-		return false
-	}
-	proxy, err := t.Proxy(req)
-	return proxy != nil || err != nil
+	return Transport{}.RoundTrip(req)
 }
 
 // Transport sends requests through the host. While one waits, timers and other goroutines run.

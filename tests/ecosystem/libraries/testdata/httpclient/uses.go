@@ -111,16 +111,16 @@ var uses = []use{
 		return name + value, nil
 	}},
 	{Name: "other Host", Refused: "Host header", run: fetching("GET", "/echo", func(r *http.Request) { r.Host = "a.invalid" })},
-	{Name: "method in lower case", Refused: "Request.Method", run: fetching("post", "/echo")},
+	{Name: "method in lower case", Want: "same", run: comparing(seeking("POST", "/echo", ""), seeking("post", "/echo", ""))},
 	{Name: "dot segment", Refused: "Request.URL.Path", run: fetching("GET", "/echo/a/%2e%2e/b")},
 	{Name: "Upgrade", Refused: "Upgrade", run: fetching("GET", "/echo", withHeader("Connection", "upgrade"), withHeader("Upgrade", "a"))},
 	{Name: "Expect", Refused: "Expect", run: fetching("POST", "/echo", withHeader("Expect", "100-continue"))},
 	{Name: "request trailer", Refused: "Request.Trailer", run: fetching("POST", "/echo", func(r *http.Request) {
 		r.Trailer = http.Header{"X-Sum": {"1"}}
 	})},
-	{Name: "chunked request", Refused: "Request.TransferEncoding", run: fetching("POST", "/echo", func(r *http.Request) {
+	{Name: "chunked request", Want: "same", run: comparing(fetching("POST", "/echo"), fetching("POST", "/echo", func(r *http.Request) {
 		r.TransferEncoding = []string{"chunked"}
-	})},
+	}))},
 
 	// Redirects
 	{Name: "post and 302", run: posting("/redirect/302", "text/plain", "body")},
@@ -221,11 +221,13 @@ var uses = []use{
 	{Name: "own http.Transport", Refused: "nethttp.Transport", run: func() (string, error) {
 		return describe((&http.Client{Transport: &http.Transport{}}).Get(origin() + "/echo"))
 	}},
-	{Name: "DisableCompression", Refused: "Transport.DisableCompression", run: func() (string, error) {
-		defaultTransport().DisableCompression = true
-		defer func() { defaultTransport().DisableCompression = false }()
+	{Name: "settings of connections", Want: "same", run: comparing(fetching("GET", "/echo"), func() (string, error) {
+		t := defaultTransport()
+		t.DisableCompression, t.ResponseHeaderTimeout = true, time.Minute
+		t.Proxy = func(*http.Request) (*url.URL, error) { return nil, errors.New("the proxy was looked up") }
+		defer func() { t.DisableCompression, t.ResponseHeaderTimeout, t.Proxy = false, 0, nil }()
 		return fetching("GET", "/echo")()
-	}},
+	})},
 	{Name: "TLSClientConfig", Refused: "Transport.TLSClientConfig", run: func() (string, error) {
 		defaultTransport().TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS13}
 		defer func() { defaultTransport().TLSClientConfig = nil }()
@@ -257,4 +259,16 @@ var uses = []use{
 		run: seeking("GET", "/away/307?/secret?&key="+secret, "")},
 	{Name: "placeholder in a Location", Want: "[]", run: seeking("GET", "/ask/query", "")},
 	{Name: "placeholder in the credentials of a Location", Want: "[]", run: seeking("GET", "/ask/user", "")},
+}
+
+// comparing returns "same" if both uses have the same result.
+func comparing(first, second func() (string, error)) func() (string, error) {
+	return func() (string, error) {
+		want, firstErr := first()
+		got, secondErr := second()
+		if got == want {
+			got = "same"
+		}
+		return got, errors.Join(firstErr, secondErr)
+	}
 }
