@@ -44,8 +44,8 @@ func TestStartThatTimesOutMayBeRepeated(t *testing.T) {
 		code                       int
 		want                       string
 	}{
-		"compilation": {"1ms", module("large", "20s", writeCommand(t, strings.Repeat(emptyBlock, 5000), false)),
-			exitFailed, "deploy.compile-timeout = 1ms"},
+		"a limit for uploads": {"1ms", module("large", "10ms", writeCommand(t, strings.Repeat(emptyBlock, 5000)+endlessLoop, true)),
+			exitFailed, "loader.limits.timeout = 10ms"},
 		"module": {"1m", slowStart, exitFailed, "loader.limits.timeout = 10ms"},
 		"script": {"1m", "slow: { loader: { js: { inline: 'for (;;); export default () => 1', isolation: trusted }, " +
 			"limits: { timeout: 10ms } } }", exitFailed, "loader.limits.timeout = 10ms"},

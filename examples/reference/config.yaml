@@ -218,7 +218,7 @@ metrics:                                     # Prometheus metrics
   # max-bytes: 32MiB                         # maximum size of an upload; a script is also limited to 2MiB
   # max-per-minute: 30                       # maximum deployment attempts per namespace and instance
   # max-history: 10                          # versions kept per namespace, including the live one
-  ## time limit for compiling an upload, or a Wasm module that the configuration names
+  ## time limit for compiling an upload, or a configured Wasm module, which gets at least 1m
   # compile-timeout: 2m
   # compile-memory: 1GiB                     # memory limit for compiling an upload
 

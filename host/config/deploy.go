@@ -46,7 +46,7 @@ func (d *Deploy) value() field.Value {
 		{Name: "max-bytes", Doc: "maximum size of an upload; a script is also limited to 2MiB", Value: field.Bytes(&d.MaxBytes)},
 		{Name: "max-per-minute", Doc: "maximum deployment attempts per namespace and instance", Value: field.Count(&d.MaxPerMinute, 1)},
 		{Name: "max-history", Doc: "versions kept per namespace, including the live one", Value: field.Count(&d.MaxHistory, 2)},
-		{Name: "compile-timeout", Doc: "time limit for compiling an upload, or a Wasm module that the configuration names", Value: field.Time(&d.CompileTimeout)},
+		{Name: "compile-timeout", Doc: "time limit for compiling an upload, or a configured Wasm module, which gets at least 1m", Value: field.Time(&d.CompileTimeout)},
 		{Name: "compile-memory", Doc: "memory limit for compiling an upload", Value: field.Memory(&d.CompileMemory)},
 	}).When(d.Key != "").Then(d.check)
 }

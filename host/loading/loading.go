@@ -135,6 +135,10 @@ func (o *Opener) sources(ctx context.Context, cfg *config.Config, open Sources, 
 	return nil, errors.Join(&Error{Faults: faults, Transient: !slices.ContainsFunc(errs, isPermanent)}, sources.Abandon(open))
 }
 
+// minCompileTimeout applies to compilations in this process. A lower deploy.compile-timeout is meant for
+// uploads, which a child process compiles first.
+const minCompileTimeout = time.Minute
+
 // maxPluginStarts is the number of process plug-ins that are opened at once. They have
 // their own limit, so that one that hangs does not hold up the other engines.
 const maxPluginStarts = 32
@@ -203,7 +207,9 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
-	spec.CompileTimeout = how.compileTimeout
+	if how.compileTimeout > 0 {
+		spec.CompileTimeout = max(how.compileTimeout, minCompileTimeout)
+	}
 	if spec.Engine == loaders.Wasm {
 		o.interpreterWarning.Do(o.warnIfInterpreted)
 	}

@@ -18,7 +18,7 @@ limits:
   - name: Time to compile an upload, or a Wasm module that the configuration names
     field: deploy.compile-timeout
     scope: request
-    beyond: 422 `invalid-artifact`. For a configured module, the reload fails, or the start exits with code 1.
+    beyond: 422 `invalid-artifact`. A configured module gets at least a minute. Then the reload fails, or the start exits with code 1.
   - name: Memory to compile an upload, on Linux
     field: deploy.compile-memory
     scope: request
