@@ -103,6 +103,10 @@ func (d *load) callWithHTTPS(ctx context.Context, req loader.Request, first hand
 	if hasSameStatus && again.resp.Header.Get("Location") == first.resp.Header.Get("Location") {
 		return first
 	}
+	if d.config.Warn != nil && !d.schemeWarned.Swap(true) {
+		d.config.Warn("the fetch handler refuses or redirects http, and the listener cannot tell a visitor's scheme, so the handler " +
+			"is called again with https; to redirect http visitors, give the listener TLS or trusted-proxies")
+	}
 	return again
 }
 

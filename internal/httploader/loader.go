@@ -81,7 +81,8 @@ type Loader struct {
 
 	handler loader.Loader // takes the place of fetch; nil unless the Loader is from NewHandler
 
-	varyWarned atomic.Bool // see warnOfUnlistedVary
+	varyWarned   atomic.Bool // see warnOfUnlistedVary
+	schemeWarned atomic.Bool // see callWithHTTPS
 
 	wholeRequests sync.Map // of keys; see mayRequestWhole
 }

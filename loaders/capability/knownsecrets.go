@@ -98,7 +98,7 @@ func (f *Fetcher) warner(ctx context.Context) func(masking.Match) {
 		name := m.Secret.Name
 		setting := "loader.secrets." + name + ".mask"
 		if m.IsMasked {
-			f.warnings.add(ctx, "a response repeats secret "+name+", which is masked; set "+setting+" to off if readers may see it")
+			f.warnings.add(ctx, "a response repeats secret "+name+", which is masked; if it is ordinary data and grants no access, set "+setting+" to off")
 		} else {
 			f.warnings.add(ctx, "a value contains secret "+name+", which is not masked; set "+setting+
 				" to everywhere to hide it in responses, or to off if it is ordinary data")

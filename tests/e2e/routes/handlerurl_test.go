@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -107,6 +108,9 @@ func TestHandlerRedirectsToHTTPSWhereThatIsNoLoop(t *testing.T) {
 	s.expect("GET /", http.StatusOK, "https://other.test/", "Host: other.test")
 	s.expectRedirect("/old", "/new", shopHost)
 	s.expectRedirect("/always", "https://shop.test/always", shopHost)
+	if log := s.log.String(); strings.Count(log, "is called again with https") != 1 {
+		t.Errorf("the log must name the remedy once: %s", log)
+	}
 
 	s = startHandler(t, code, "trusted-proxies: 127.0.0.0/8")
 	for range 2 {
