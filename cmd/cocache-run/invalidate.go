@@ -236,7 +236,7 @@ func (c *apiClient) showInvalidations(io *streams, outcomes invalidations, what 
 
 type invalidateAll struct {
 	Namespace     string `arg:"" optional:"" help:"Namespace of type cache or versioned-cache."`
-	AllNamespaces bool   `help:"Invalidate the caches of all tenants and of the instance's configuration. Needs the admin listener."`
+	AllNamespaces bool   `help:"Invalidate the caches of all tenants and of the instance's configuration, also in other regions. Needs the admin listener."`
 	eitherAPI
 }
 

@@ -12,6 +12,8 @@ type Fetches struct {
 	RefusedOwnHost atomic.Bool
 	// GotRedirect reports that the handler has received a redirect, which was not followed.
 	GotRedirect atomic.Bool
+	// HasWritten reports that a request had another method than GET and HEAD.
+	HasWritten atomic.Bool
 
 	mu   sync.Mutex
 	urls []string // guarded by mu

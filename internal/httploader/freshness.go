@@ -117,8 +117,10 @@ func withoutPublicCookies(h http.Header) http.Header {
 	if h["Set-Cookie"] == nil && h["Set-Cookie2"] == nil {
 		return h
 	}
-	general := parseDirectives(h["Cache-Control"], false)
-	if general.private || !general.isPublic() && !responseDirectives(h).isPublic() {
+	general, applied := parseDirectives(h["Cache-Control"], false), responseDirectives(h)
+	isPublic := !general.private && (general.isPublic() || applied.isPublic())
+	isForOneUse := applied.noCache || applied.sMaxAge == 0 || applied.sMaxAge == absent && applied.maxAge == 0
+	if !isPublic || isForOneUse {
 		return h
 	}
 	h = maps.Clone(h)

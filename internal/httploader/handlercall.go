@@ -1,8 +1,8 @@
 package httploader
 
 // This file calls a fetch handler. It gets the client's scheme and host, but code for release 0.5.0 expects
-// https://loader.invalid and a request that follows redirects. If a call can end only in an error or a loop
-// because of that difference, the handler is called again with what it expects.
+// https://loader.invalid and a request that follows redirects. If a call ends in an error or a loop
+// because of that difference, the handler is called again with what it expects, unless it has sent a write.
 
 import (
 	"context"
@@ -18,6 +18,9 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
+// followedRedirects is the nonceHeader of a response that the handler could make only by following redirects.
+const followedRedirects = "followed"
+
 // handlerCall is one finished call of a handler.
 type handlerCall struct {
 	asked  caller.Request
@@ -30,15 +33,19 @@ type handlerCall struct {
 func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerResponse, loader.Result, error) {
 	r := d.request
 	req.Key = r.Key()
+	// A redirect in place of a page that needed none may lead to a login form, so stale-if-error handles that failure.
+	previous, hasPrevious := EntryOf(req.Previous, req.PreviousContentType)
+	mayFollow := !hasPrevious || previous.Kind != httpvalue.Complete || previous.Get(nonceHeader) == followedRedirects
 	req.Previous, req.PreviousContentType = "", ""
 	call := d.callOnce(ctx, req, caller.Request{Origin: r.site.scheme + r.site.host, Target: r.handlerTarget(), HostIsNamed: r.site.isNamed})
-	if r.site.mayBeHTTPS && call.demandsHTTPS() {
+	if call.isRepeatable() && r.site.mayBeHTTPS && call.demandsHTTPS() {
 		call = d.callWithHTTPS(ctx, req, call)
 	}
-	if call.asked.Fetches.RefusedOwnHost.Load() && call.asked.Origin != caller.StandInOrigin {
+	lacksOwnHost := call.asked.Fetches.RefusedOwnHost.Load() && call.asked.Origin != caller.StandInOrigin
+	if call.isRepeatable() && lacksOwnHost && call.hasFailed(http.StatusBadRequest) {
 		call = d.callWithoutHost(ctx, req, call)
 	}
-	if call.asked.Fetches.GotRedirect.Load() && call.hasFailed() {
+	if call.isRepeatable() && mayFollow && call.asked.Fetches.GotRedirect.Load() && call.hasFailed(http.StatusInternalServerError) {
 		call = d.callFollowingRedirects(ctx, req, call)
 	}
 	if call.resp != nil {
@@ -73,8 +80,11 @@ func (c *handlerCall) value() string {
 	return unsafe.String(unsafe.SliceData(c.result.Value), len(c.result.Value))
 }
 
-func (c *handlerCall) hasFailed() bool {
-	return c.err != nil || c.resp != nil && c.resp.StatusCode >= http.StatusInternalServerError
+func (c *handlerCall) isRepeatable() bool { return !c.asked.Fetches.HasWritten.Load() }
+
+// hasFailed reports whether the call has ended with an error, or with at least the given status.
+func (c *handlerCall) hasFailed(status int) bool {
+	return c.err != nil || c.resp != nil && c.resp.StatusCode >= status
 }
 
 // demandsHTTPS reports whether the handler redirects to the same path with https, or refuses the request
@@ -119,7 +129,7 @@ func (d *load) callWithoutHost(ctx context.Context, req loader.Request, first ha
 	if trial.asked.Fetches.RefusedOwnHost.Load() || len(asked.URLsOfTrial) == 0 {
 		return first
 	}
-	if !strings.Contains(trial.value(), caller.StandInHost) {
+	if !strings.Contains(trial.value(), caller.StandInHost) || !trial.isRepeatable() {
 		return trial
 	}
 	again := d.callOnce(ctx, req, asked) // so that its links have the client's host
@@ -134,8 +144,9 @@ func (d *load) callFollowingRedirects(ctx context.Context, req loader.Request, f
 	asked := first.asked
 	asked.FollowsRedirects = true
 	again := d.callOnce(ctx, req, asked)
-	if again.hasFailed() {
+	if again.hasFailed(http.StatusInternalServerError) {
 		return first
 	}
+	d.hasFollowed = true
 	return again
 }

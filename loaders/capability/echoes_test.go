@@ -132,8 +132,11 @@ func TestMaskIsRestoredOnlyForItsOrigin(t *testing.T) {
 	if got := *gotA + " " + *gotB + " " + *gotCDN; got != "key=secret-of-a key=secret-of-b key=secret-of-b" {
 		t.Errorf("the origins got %s", got)
 	}
-	for _, key := range []string{"key=***********", "%252a%2A****", "{{secret:a}}"} {
+	for _, key := range []string{"key=***********", "%252a%2A**** *****", "{{secret:a}}"} {
 		refused(WithKey(t.Context(), key), a, "a key that contains a secret's mask")
+	}
+	if _, err := load.Do(WithKey(t.Context(), "card ****1234"), FetchRequest{URL: a.URL + link}); err != nil {
+		t.Errorf("with a key that has fewer asterisks than the mask: %v", err)
 	}
 	send(a, "c")
 	refused(t.Context(), a, "could be secret a or c")

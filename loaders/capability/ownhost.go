@@ -126,9 +126,13 @@ func (own ownHost) noteRefusal() {
 	}
 }
 
-func (own ownHost) noteRequest(url string) {
-	if own.fetches != nil {
-		own.fetches.Add(url)
+func (own ownHost) noteRequest(method, url string) {
+	if own.fetches == nil {
+		return
+	}
+	own.fetches.Add(url)
+	if method != http.MethodGet && method != http.MethodHead {
+		own.fetches.HasWritten.Store(true)
 	}
 }
 

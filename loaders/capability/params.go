@@ -17,7 +17,7 @@ var formStart = lazy.Regexp(`^[\w.%\[\]-]+=`)
 
 type (
 	untrustedKey struct{} // its value lists the keys that may have a placeholder
-	maskedKey    struct{}
+	maskedKey    struct{} // its value is their highest masking.LongestMask
 )
 
 // WithKey tells the requests of a load which key is being loaded. Readers choose
@@ -29,8 +29,8 @@ func WithKey(ctx context.Context, key string) context.Context {
 	if placeholder.InKey(key, nil) {
 		ctx = context.WithValue(ctx, untrustedKey{}, append(slices.Clip(untrustedKeys(ctx)), key))
 	}
-	if masking.CanBecomeMask(key) {
-		return context.WithValue(ctx, maskedKey{}, true)
+	if length := masking.LongestMask(key); length > 0 && length > longestMask(ctx) {
+		return context.WithValue(ctx, maskedKey{}, length)
 	}
 	return ctx
 }
@@ -50,6 +50,11 @@ func untrustedKeys(ctx context.Context) []string {
 	return keys
 }
 
+func longestMask(ctx context.Context) int {
+	length, _ := ctx.Value(maskedKey{}).(int)
+	return length
+}
+
 // maxPlaceholders bounds how much substitution can enlarge a request.
 const maxPlaceholders = 32
 
@@ -57,8 +62,9 @@ const maxPlaceholders = 32
 type expansion struct {
 	fetcher *Fetcher
 	hop     *hop
-	// Which of these the load's key has: the placeholder of a secret, the start of any placeholder, and a mask.
-	keyNamesSecret, keyHasPlaceholder, keyHasMask bool
+	// Which of these the load's key has: the placeholder of a secret, and the start of any placeholder.
+	keyNamesSecret, keyHasPlaceholder bool
+	longestMask                       int // that the key could write
 
 	count int // substitutions so far
 	sent  sentSecrets
@@ -69,7 +75,7 @@ type expansion struct {
 func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ sentSecrets, err error) {
 	e := expansion{
 		fetcher: b.f, hop: h,
-		keyNamesSecret: b.f.KeyHasPlaceholder(ctx), keyHasPlaceholder: untrustedKeys(ctx) != nil, keyHasMask: ctx.Value(maskedKey{}) != nil,
+		keyNamesSecret: b.f.KeyHasPlaceholder(ctx), keyHasPlaceholder: untrustedKeys(ctx) != nil, longestMask: longestMask(ctx),
 	}
 	if h.path, err = b.echoes.restore(h.path, h, e.restored(url.PathEscape)); err != nil {
 		return nil, err
@@ -98,7 +104,7 @@ func (b *FetchBudget) expandParams(ctx context.Context, h *hop) (_ sentSecrets, 
 // if a reader could have written the mask.
 func (e *expansion) restored(escape func(string) string) func(secret, string) (string, error) {
 	return func(s secret, label string) (string, error) {
-		if (e.keyHasPlaceholder || e.keyHasMask) && !slices.Contains(s.params, label) {
+		if (e.keyHasPlaceholder || e.longestMask >= len(s.value)) && !slices.Contains(s.params, label) {
 			return "", &deniedError{
 				what:    "secret " + s.name + " in a link while loading a key that contains a secret's mask",
 				setting: "loader.secrets." + s.name + ".params",

@@ -119,7 +119,7 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		if err := b.takeRequest(); err != nil {
 			return FetchResponse{}, err
 		}
-		h.own.noteRequest(h.url)
+		h.own.noteRequest(h.method, h.url)
 		resp, next, err := b.send(ctx, h, r.Redirect, inParams)
 		if err != nil {
 			return FetchResponse{}, err

@@ -92,6 +92,8 @@ type Spec struct {
 	// BehindHTTPCache says that the service's HTTP cache makes the requests of a fetch handler. Otherwise they
 	// have a stand-in for the host.
 	BehindHTTPCache bool
+	// HasOrigin reports that the namespace has loader.origin, so that a fetch handler expects the client's host.
+	HasOrigin bool
 	// Timeout bounds one call, waiting for an instance not included; 0 is 2s.
 	Timeout time.Duration
 	// MaxOutput bounds the bytes of one value; 0 is 8MiB.
@@ -167,6 +169,10 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		l.expectsStandInHost = exports.NamesStandInHost
 		for _, setting := range s.Capabilities.Settings {
 			l.expectsStandInHost = l.expectsStandInHost || strings.Contains(setting, caller.StandInHost)
+		}
+		l.expectsStandInHost = l.expectsStandInHost && !s.HasOrigin
+		if l.expectsStandInHost {
+			s.Capabilities.Log.Warn("the fetch handler names " + caller.StandInHost + ", so every request has that host; remove the name to get the client's")
 		}
 		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
 	}

@@ -26,7 +26,7 @@ func (c *Client) monitorFailovers() {
 }
 
 // Outages grows when Redis refuses writes or becomes unusable, and keeps growing while a part of a cluster is.
-// Applications do not need it.
+// It remains for programs that have used it.
 func (c *Client) Outages() uint64 { return c.redis.Outages() }
 
 // Primaries returns a word that changes when a primary is restarted or replaced. It is "unknown" if Redis does not tell,

@@ -5,11 +5,14 @@ package masking
 // of its parameter. That tells apart secrets of the same length, and keeps other asterisks unchanged.
 
 import (
+	"bytes"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/internal/lazy"
+	"github.com/cocache/cocache/internal/secret/escapes"
 	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
@@ -26,13 +29,19 @@ var (
 	lastWord  = lazy.Regexp(`([\w.-]{1,24})[^\w.-]*$`)
 	// maskInURL matches asterisks, or a placeholder or its remains, which a URL library may have encoded.
 	maskInURL = lazy.Regexp(`(?i)(\*|%2A){4,}|(\{|%7B){2}secret((:|%3A)[\w.-]+)?(\}|%7D){2}|(\{|%7B)(\}|%7D)`)
-	// maskInKey matches asterisks or empty braces, in any percent-encoding.
-	maskInKey = lazy.Regexp(`(?i)(\*|%(25)*2A){4}|(\{|%(25)*7B)(\}|%(25)*7D)`)
 )
 
-// CanBecomeMask reports whether a loader that copies text into a URL could write a mask there.
-func CanBecomeMask(text string) bool {
-	return strings.ContainsAny(text, "*{%") && maskInKey().MatchString(text)
+// LongestMask returns the length of the longest secret whose mask a loader could write by copying text into a URL.
+// Empty braces stand for a secret of any length.
+func LongestMask(text string) int {
+	if !strings.ContainsAny(text, "*{%") {
+		return 0
+	}
+	decoded := escapes.Remove([]byte(text))
+	if bytes.Contains(decoded, []byte("{}")) {
+		return math.MaxInt
+	}
+	return bytes.Count(decoded, []byte("*")) // the loader may remove what is between them
 }
 
 // Links remembers what the masks in one load's responses stand for. The zero value is ready for use.

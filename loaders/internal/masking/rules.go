@@ -30,12 +30,14 @@ var (
 	plainWord = lazy.Regexp(`^([A-Z]?[a-z]{1,12}|\d{1,12})$`)
 
 	credentialName = lazy.Regexp(`(?i)(key|token|secret|pass(word|wd|phrase)?|pwd|auth(orization|entication)?|` +
-		`bearer|basic|cookie|session(.?id)?|credentials?|sig(nature)?|jwt)\W*$`)
+		`bearer|basic|cookie|session(.?id)?|credentials?|sig(nature)?|jwt)(.?(v\d+|value|code))?\W*$`)
 	// identifierName matches the keys that select something, and that grant no access.
-	identifierName = lazy.Regexp(`(?i)(project|space|tenant|org|organization|partition|public|publishable|site).?key\W*$`)
+	identifierName = lazy.Regexp(`(?i)(^|[\W_])(project|space|tenant|org|organization|partition|public|publishable|site).?key\W*$`)
+	// identifierInValue matches the start of a part of a credential's header that only says who is asking.
+	identifierInValue = lazy.Regexp(`(?i)(account|client|email|org|tenant|user(name)?)(.?id)?="?$`)
 
-	// jsonSeparator precedes a string. Asterisks in place of a number would make the document invalid.
-	jsonSeparator = lazy.Regexp(`^"\s*:\s*(\[\s*)?"$`)
+	// quotedSeparator precedes a string in JSON, or the value of an attribute.
+	quotedSeparator = lazy.Regexp(`^("\s*:\s*(\[\s*)?|=)"$`)
 )
 
 // Secret is a value to search for. It is immutable.
@@ -96,6 +98,8 @@ type Rule struct {
 	OnlyHeaders bool
 
 	echo echo
+	// keepsNumbers spares the numbers in JSON, because asterisks would make the document invalid.
+	keepsNumbers bool
 }
 
 // echo describes a field of a request, apart from the secret in it.
@@ -117,17 +121,19 @@ type Field struct {
 // Sent returns the default rule for a secret that a request has in a field.
 func Sent(s *Secret, field Field) Rule {
 	prefix, suffix, _ := strings.Cut(field.Value, s.Value)
-	isCredential := namesCredential(field.Name) || namesCredential(prefix)
+	isCredential := namesCredential(prefix) || namesCredential(field.Name) && !identifierInValue().MatchString(tail(prefix))
 	if isCredential && len(s.Value) >= MinCredentialLength {
-		return Rule{Secret: s, Everywhere: true}
+		return Rule{Secret: s, Everywhere: true, keepsNumbers: strings.Trim(s.Value, "0123456789") == ""}
 	}
 	hasSuffix := strings.TrimSpace(suffix) != ""
 	return Rule{Secret: s, echo: echo{name: field.Name, prefix: prefix, hasSuffix: hasSuffix, isHeader: field.IsHeader}}
 }
 
+// tail returns as much of the end of a text as a name or a separator takes.
+func tail[T string | []byte](text T) T { return text[max(len(text)-maxSeparator, 0):] }
+
 func namesCredential(text string) bool {
-	text = text[max(len(text)-maxSeparator, 0):]
-	return text != "" && credentialName().MatchString(text) && !identifierName().MatchString(text)
+	return text != "" && credentialName().MatchString(tail(text)) && !identifierName().MatchString(tail(text))
 }
 
 // Equal reports whether two rules mask the same.
@@ -156,11 +162,22 @@ func (r Rule) masks(at occurrence) bool {
 	if !at.isInHeader && (r.OnlyHeaders || len(r.Secret.Value) < minLength) {
 		return false
 	}
-	return r.Everywhere && r.Secret.isRecognizable(at) || r.echo.surrounds(at)
+	if r.Everywhere {
+		isNumber := r.keepsNumbers && bytes.HasSuffix(bytes.TrimRight(tail(at.before), " "), []byte(`":`))
+		return !isNumber && r.Secret.isRecognizable(at)
+	}
+	return r.echo.surrounds(at) || r.echo.name != "" && len(r.Secret.Value) >= MinCredentialLength && isCredentialInLink(at)
 }
 
-// surrounds reports whether an occurrence has the field's name and value. That can be name=value, a member of a JSON
-// object, or a header's line.
+// isCredentialInLink reports whether an occurrence is the whole value of a parameter such as api_key. The origin
+// then takes the secret for a credential, whatever the request has called it.
+func isCredentialInLink(at occurrence) bool {
+	isWhole := len(at.after) == 0 || strings.IndexByte("&#\"'<>\\ \r\n", at.after[0]) >= 0
+	return isWhole && bytes.HasSuffix(at.before, []byte("=")) && namesCredential(string(tail(at.before)))
+}
+
+// surrounds reports whether an occurrence has the field's name and value. That can be name=value, an attribute,
+// a member of a JSON object, or a header's line.
 func (e echo) surrounds(at occurrence) bool {
 	if e.name == "" || !e.hasSuffix && continuesValue(at.after) {
 		return false
@@ -169,19 +186,23 @@ func (e echo) surrounds(at occurrence) bool {
 	if !hasPrefix {
 		lead, hasPrefix = bytes.CutSuffix(at.before, []byte(strings.ReplaceAll(e.prefix, " ", "+")))
 	}
-	window := max(len(lead)-maxSeparator, 0)
-	nameEnd := window + len(bytes.TrimRight(lead[window:], "=:\"[ \t\r\n"))
+	nameEnd := len(lead)
+	for nameEnd > max(len(lead)-maxSeparator, 0) && isInSeparator(lead[nameEnd-1]) {
+		nameEnd--
+	}
 	nameStart := nameEnd - len(e.name)
 	if !hasPrefix || nameStart < 0 || nameStart > 0 && isInName(lead[nameStart-1]) {
 		return false
 	}
-	name, separator := string(lead[nameStart:nameEnd]), lead[nameEnd:]
-	if name != e.name && (!e.isHeader || !strings.EqualFold(name, e.name)) {
+	if !strings.EqualFold(string(lead[nameStart:nameEnd]), e.name) {
 		return false
 	}
+	separator := lead[nameEnd:]
 	isHeaderLine := e.isHeader && string(separator) == ": "
-	return string(separator) == "=" || isHeaderLine || jsonSeparator().Match(separator)
+	return string(separator) == "=" || isHeaderLine || quotedSeparator().Match(separator)
 }
+
+func isInSeparator(c byte) bool { return c == '=' || c == ':' || c == '"' || c == '[' || c <= ' ' }
 
 func isInName(c byte) bool { return escapes.IsNeverEscaped(c) || c == '_' || c == '-' || c == '.' }
 

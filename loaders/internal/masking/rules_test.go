@@ -9,7 +9,7 @@ func TestCredentialsAreToldFromIdentifiers(t *testing.T) {
 	secret := NewSecret("s", "Zk9aB3xQ7")
 	for names, want := range map[string]bool{
 		"Authorization Cookie X-Api-Key X-Rapidapi-Key Ocp-Apim-Subscription-Key X-Auth-Key Private-Token X-Shopify-Access-Token " +
-			"X-Auth api_key apiKey key access_token client_secret password pwd sig": true,
+			"X-Auth X-Auth-Code X-Api-Key-V2 X-Workspace-Key api_key apiKey key access_token client_secret password pwd sig": true,
 		"X-Auth-Email X-Auth-User X-Org X-Account-Id X-Algolia-Application-Id X-Api-Key-Id X-Project-Key client_id " +
 			"access_key_id username author account publishable_key": false,
 	} {
@@ -26,6 +26,15 @@ func TestCredentialsAreToldFromIdentifiers(t *testing.T) {
 	}
 }
 
+func TestIdentifierWithinACredentialsHeader(t *testing.T) {
+	secret := NewSecret("s", "Zk9aB3xQ7")
+	for prefix, want := range map[string]bool{"account=": false, `Token token="a", email="`: false, "PHPSESSID=": true, "account=1; sid=": true} {
+		if got := Sent(secret, Field{Name: "Cookie", Value: prefix + secret.Value}).Everywhere; got != want {
+			t.Errorf("what follows %q is a credential: %v", prefix, got)
+		}
+	}
+}
+
 // In these texts, # is an occurrence that stays, and ^ one that is masked.
 func TestWhichOccurrencesAreMasked(t *testing.T) {
 	header := func(name string) Field { return Field{Name: name, Value: "#", IsHeader: true} }
@@ -35,9 +44,9 @@ func TestWhichOccurrencesAreMasked(t *testing.T) {
 		texts  []string
 	}{
 		{"48213377", Field{Name: "account", Value: "#"}, []string{
-			"/next?account=^&page=2", "?a=1&amp;account=^", `?a=1\u0026account=^`, "%3Faccount%3D^%26a", "Use account=^.",
+			"/next?account=^&page=2", "?a=1&amp;account=^", `?a=1\u0026account=^`, "%3Faccount%3D^%26a", "Use account=^.", "Account=^", `<a account="^">`,
 			`{"account":"^"}`, `{"account": [ "^" ]}`, `"{\"account\":\"^\"}"`,
-			`{"account":#}`, `{"account_id":"#"}`, "/accounts/#", "Account=#", "account: #", `<a account="#">`,
+			`{"account":#}`, `{"account_id":"#"}`, "/accounts/#", "account: #", `<a data-account="#">`,
 			"sub_account=#", "account=#9", "account=9#", "account=#-eu", "account=#@shop.example",
 		}},
 		{"ops@shop.example", header("X-Auth-Email"), []string{
@@ -45,6 +54,8 @@ func TestWhichOccurrencesAreMasked(t *testing.T) {
 		}},
 		{"acme", Field{Name: "q", Value: "is:open org:# x"}, []string{"?q=is:open+org:^+x", "?q=is%3Aopen%20org%3A^", "?q=#", "https://#.example"}},
 		{"Zk9aB3xQ7", header("X-Api-Key"), []string{"^", "/bot^/next", "?other=^"}},
+		{"Zk9aB3xQ7", header("X-Shop-Access"), []string{"?access_token=^&a", "%3Fapi_key%3D^", "?key=#/file", "?site_key=#", `"access_token":"#"`}},
+		{"48213377", header("X-Account-Key"), []string{`{"account_id": #}`, `{"account_id":"^"}`}},
 		{"elastic", header("Authorization"), []string{"an ^ band", "%3D^", `\n^`, "#search", "in#"}},
 		{"s3cr", Field{Name: "key", Value: "#"}, []string{"?key=^", "a # word"}},
 		{"42", Field{Name: "pin", Value: "#"}, []string{"?pin=#"}},

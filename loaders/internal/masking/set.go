@@ -149,22 +149,24 @@ func (s *Set) searchPart(body []byte, from, to int) []Match {
 // search looks below each layer of escapes, and not only below the last. A secret's own characters may look like
 // an escape together with their neighbors.
 func (s *Set) search(text []byte, isHeader bool) (matches []Match) {
-	candidates := s.index.candidates(text)
-	if len(candidates) == 0 {
+	presences := s.index.presences(text)
+	if presences == nil {
 		return nil
 	}
 	var layers []escapes.Offsets
 	for {
 		first := len(matches)
-		for _, i := range candidates {
-			matches = s.targets[i].appendMatches(matches, text, isHeader)
+		for i, p := range presences {
+			if p == escaped || p == literal && layers == nil {
+				matches = s.targets[i].appendMatches(matches, text, isHeader)
+			}
 		}
 		for i := first; i < len(matches); i++ {
 			for _, layer := range slices.Backward(layers) {
 				matches[i].Start, matches[i].End = layer.Source(matches[i].Start), layer.Source(matches[i].End)
 			}
 		}
-		if len(layers) == escapes.Layers {
+		if len(layers) == escapes.Layers || !slices.Contains(presences, escaped) {
 			return merge(matches)
 		}
 		decoded, layer := escapes.Decode(text)

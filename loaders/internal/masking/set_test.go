@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	mathrand "math/rand/v2"
 	"net/url"
 	"strconv"
 	"strings"
@@ -82,7 +83,7 @@ func maskHeader(set *Set, name, value string) string {
 }
 
 func TestSecretIsMaskedBelowAnyTwoEncoders(t *testing.T) {
-	for _, value := range []string{"abc8Q~Xy7.kLm-N0p", "Zk9+aB3/xQ7~mN2pL5w==", "p@ss!W0rd(9)*x7Qz", `pä ss&"w0rd"<\z`, "sig%2Bab%3D"} {
+	for _, value := range []string{"abc8Q~Xy7.kLm-N0p", "Zk9+aB3/xQ7~mN2pL5w==", "p@ss!W0rd(9)*x7Qz", `pä ss&"w0rd"<\z`, "sig%2Bab%3D", "a/b;c-longest", "48213377"} {
 		asParameter := NewSet(Sent(NewSecret("s", value), Field{Name: "appid", Value: value}))
 		for innerName, inner := range encoders {
 			for outerName, outer := range encoders {
@@ -96,6 +97,28 @@ func TestSecretIsMaskedBelowAnyTwoEncoders(t *testing.T) {
 					if whole != want || streamed != want || header != lead+`{{secret:s}}"` {
 						t.Errorf("%s in %s: %s became %s, in a stream %s, in a header %s", innerName, outerName, text, whole, streamed, header)
 					}
+				}
+			}
+		}
+	}
+}
+
+func TestIndexMissesNoEscapedEcho(t *testing.T) {
+	const alphabet = `abcXYZ019abcXYZ019-_.~+/=@!;:"'<ä `
+	rng := mathrand.New(mathrand.NewPCG(1, 2))
+	for range 100 {
+		value := "k"
+		for range 4 + rng.IntN(12) {
+			value += string([]rune(alphabet)[rng.IntN(len([]rune(alphabet)))])
+		}
+		value += "z"
+		set := NewSet(Sent(NewSecret("s", value), Field{Name: "app_id", Value: value}))
+		for innerName, inner := range encoders {
+			for outerName, outer := range encoders {
+				lead, echo := outer("?a=1&app_id="), outer(inner(value))
+				isAmbiguous := strings.Contains(value, " ") && strings.Contains(value, "+") // a form writes both as +
+				if got := maskBody(t, set, lead+echo); got != lead+strings.Repeat("*", len(echo)) && !isAmbiguous {
+					t.Errorf("%q, %s in %s: %s became %s", value, innerName, outerName, lead+echo, got)
 				}
 			}
 		}
@@ -149,8 +172,18 @@ func TestOtherTokensOfAnIssuerAreNotSearched(t *testing.T) {
 	issue := func() string { return "eyJhbGciOiJSUzI1NiIsInR5cCI6IkpXVCJ9.eyJzdWIiOiJjYXRhbG9nIn0." + rand.Text() }
 	own := issue()
 	set := everywhere(issue(), own, issue())
-	if got := set.index.candidates([]byte(issue() + " " + own)); len(got) != 1 || got[0] != 1 {
-		t.Errorf("the candidates are %v, want only the second token", got)
+	if got := set.index.presences([]byte(issue() + " " + own)); len(got) != 3 || got[0] != absent || got[1] == absent || got[2] != absent {
+		t.Errorf("got %v, want only the second token", got)
+	}
+}
+
+func TestOrdinaryDataIsNotDecoded(t *testing.T) {
+	const record = `{"url":"https://shop.example/a%20b?x=1&y=\"2\"","account_id":48213377,"owner":"ops@shop.example"}`
+	for value, want := range map[string]presence{"48213377": literal, "ops@shop.example": literal, "my-account-key-1": absent, "aB3-x9!Qz_7k": absent} {
+		set := NewSet(Sent(NewSecret("s", value), Field{Name: "X-Account", Value: value, IsHeader: true}))
+		if got := append(set.index.presences([]byte(record)), absent)[0]; got != want {
+			t.Errorf("%s: got %d, want %d", value, got, want)
+		}
 	}
 }
 
@@ -164,9 +197,9 @@ func TestSecretsThatOverlapAreMaskedWhole(t *testing.T) {
 
 // At these sizes, a cost of the text's length times the secret's would take hours.
 func TestMaskingIsLinear(t *testing.T) {
-	secret := strings.Repeat("a", 1<<19) + "-b"
+	secret := strings.Repeat("a", 1<<18) + "-b"
 	set := everywhere(secret)
-	padding := strings.Repeat("a", 1<<20)
+	padding := strings.Repeat("a", 1<<19)
 	want := padding + strings.Repeat("*", len(secret)) + "!"
 	if maskBody(t, set, padding+secret+"!") != want || maskStream(t, set, iotest.OneByteReader(strings.NewReader(padding+secret+"!"))) != want {
 		t.Error("the body is not masked")

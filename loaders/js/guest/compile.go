@@ -80,7 +80,8 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, namesStandInHost: namesStandInHost(code), directive: directive, gapWarnings: new(gapWarnings)}, nil
+	expectsStandInHost := directive != useNoFallbacks && namesStandInHost(code) // release 0.5.0 had no such directive
+	return &Program{main: main, platform: platform, namesStandInHost: expectsStandInHost, directive: directive, gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

@@ -108,9 +108,9 @@ func TestHandlerRedirectsToHTTPSWhereThatIsNoLoop(t *testing.T) {
 	s.expect("GET /", http.StatusOK, "https://other.test/", "Host: other.test")
 	s.expectRedirect("/old", "/new", shopHost)
 	s.expectRedirect("/always", "https://shop.test/always", shopHost)
-	if log := s.log.String(); strings.Count(log, "is called again with https") != 1 {
-		t.Errorf("the log must name the remedy once: %s", log)
-	}
+	servicetest.Eventually(t, "the namespace's log names the remedy once", func() bool {
+		return strings.Count(s.call("GET", "app/logs", ""), "is called again with https") == 1
+	})
 
 	s = startHandler(t, code, "trusted-proxies: 127.0.0.0/8")
 	for range 2 {
@@ -153,6 +153,64 @@ func TestHandlerThatExpectsNoRedirectGetsItsPage(t *testing.T) {
 	s.expect("GET /forbidden", http.StatusForbidden, "", shopHost)
 	s.expect("GET /forbidden?throw", http.StatusBadGateway, "", shopHost)
 	s.expectRequests(3) // none of these calls is repeated
+}
+
+func TestHandlerIsNotCalledAgainAfterAWriteOrASuccess(t *testing.T) {
+	t.Parallel()
+	s := startHandler(t, `if (url.pathname === "/optional") {
+			await fetch("https://shop.test/banner").catch(() => {})
+			return fetch(env.origin + "/" + url.hostname)
+		}
+		await fetch(env.origin + "/moved", { method: "POST", redirect: "manual" })
+		if (url.pathname === "/away") return Response.redirect("https://docs.test/away")
+		throw new Error("unexpected redirect")`, "")
+	s.expect("GET /optional", http.StatusOK, "origin /shop.test", shopHost)
+	s.expectRedirect("/away", "https://docs.test/away", shopHost)
+	s.expect("GET /order", http.StatusBadGateway, "", shopHost)
+	s.expectRequests(3)
+}
+
+func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {
+	t.Parallel()
+	var moved atomic.Bool
+	var pages atomic.Int32
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/always" || r.URL.Path == "/page" && moved.Load() {
+			http.Redirect(w, r, "/login", http.StatusFound)
+			return
+		}
+		w.Header().Set("Cache-Control", "max-age=0, stale-if-error=3600")
+		_, _ = fmt.Fprint(w, r.URL.Path, pages.Add(1))
+	}))
+	defer origin.Close()
+	in := start(t, listeners+embedded+"routes: [{ path: /, namespace: app }]\n"+inlineScript(`export default { async fetch(request, env) {
+		const response = await fetch(new Request(env.origin + new URL(request.url).pathname, request))
+		if (!response.ok) throw new Error("status " + response.status)
+		return response
+	} }`, fmt.Sprintf("settings: { origin: %[1]q }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL)))
+	in.expect("GET /page", http.StatusOK, "/page1")
+	moved.Store(true)
+	servicetest.Eventually(t, "the handler has rejected the redirect", func() bool {
+		in.expect("GET /page", http.StatusOK, "/page1")
+		return strings.Contains(in.log.String(), "status 302")
+	})
+	if r := in.expect("GET /always", http.StatusOK, "/login2"); r.Header.Get("Cocache-Nonce") != "" {
+		t.Errorf("the client gets %v", r.Header)
+	}
+	servicetest.Eventually(t, "a page that has needed the redirect before is renewed", func() bool {
+		return in.expect("GET /always", http.StatusOK, "/login").Body != "/login2"
+	})
+}
+
+func TestHandlerOfRelease060MayNameTheStandIn(t *testing.T) {
+	t.Parallel()
+	const script = `export default { fetch: (request) => new Response(request.url.replace("loader.invalid", "default.test")) }`
+	for _, namespace := range []string{
+		inlineScript(`"use no fallbacks"; ` + script),
+		inlineScript(script, "origin: 'http://origin.test', allow: { http: 'http://origin.test' }"),
+	} {
+		start(t, listeners+embedded+"routes: [{ path: /, namespace: app }]\n"+namespace).expect("GET /a", http.StatusOK, "http://localhost/a", "Host: localhost")
+	}
 }
 
 func TestRedirectToTheStandInBecomesAPath(t *testing.T) {

@@ -69,6 +69,7 @@ var sharingCases = []producerCase{
 	{rule: "public does not outweigh private, or max-age a cookie", route: "plain", holds: func(s *site) bool {
 		const cookie = "Set-Cookie: AWSALB=1"
 		return !s.isStored(200, "Cache-Control: public, private", cookie) && !s.isStored(200, forAnHour, cookie) &&
+			!s.isStored(200, "Cache-Control: public, max-age=0", cookie) && !s.isStored(200, "Cache-Control: public, no-cache", cookie) &&
 			!s.isStored(200, "Cache-Control: private", "CDN-Cache-Control: public, max-age=60", cookie) &&
 			!s.isStored(200, "Cache-Control: public", "CDN-Cache-Control: private", cookie)
 	}},
