@@ -67,7 +67,7 @@ func TestPageNodeModules(t *testing.T) {
 	}
 	manual.Check(t, "node-modules.md", "Node's modules",
 		"These functions and classes work in [scripts](loaders-js.md#nodes-modules). Every other one is absent, or throws an error with its name. "+
-			"A feature test does not find it, unless it tests a variable of another name.\n"+
+			"A feature test does not find it, unless it uses another or a computed name.\n"+
 			manual.Table([]string{"Module", "Works"}, rows)+
 			"\nThese modules have at most their constants: "+strings.Join(codeSpans(empty), ", ")+".")
 }

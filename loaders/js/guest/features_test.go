@@ -80,23 +80,24 @@ func TestFeatureTestsOfNodeModules(t *testing.T) {
 	const imports = `import os from "node:os"; import * as zlib from "zlib"; import fs from "fs"; import https from "https"
 		import { createCipheriv, createHash } from "node:crypto"; import { Writable } from "stream";`
 	for test, want := range map[string]string{
-		`typeof zlib.gzipSync`:                              "undefined",
-		`typeof createCipheriv`:                             "undefined",
-		`typeof createHash`:                                 "function",
-		`typeof createHash("md5").pipe`:                     "undefined",
-		`typeof https.globalAgent`:                          "undefined",
-		`["hostname", "platform"].map((n) => typeof os[n])`: "undefined,function",
-		`["gzipSync" in zlib, "existsSync" in fs]`:          "false,true",
-		`os.hostname?.() ?? "unknown"`:                      "unknown",
-		`(os.hostname ?? os.type)()`:                        "Linux",
-		`(os.hostname || os.platform)()`:                    "linux",
-		`os.cpus ? os.cpus().length : 1`:                    "1",
-		`[!fs.promises.readFile, !!Writable.toWeb]`:         "true,false",
-		`[os.cpus === undefined, null != os.cpus]`:          "true,false",
-		`os.EOL && os.cpus ? "present" : "missing"`:         "missing",
+		`typeof zlib.gzipSync`:                      "undefined",
+		`typeof createCipheriv`:                     "undefined",
+		`typeof createHash`:                         "function",
+		`typeof https.globalAgent`:                  "undefined",
+		`[typeof os.hostname, typeof os.platform]`:  "undefined,function",
+		`["gzipSync" in zlib, "existsSync" in fs]`:  "false,true",
+		`os.hostname?.() ?? "unknown"`:              "unknown",
+		`(os.hostname ?? os.type)()`:                "Linux",
+		`(os.hostname || os.platform)()`:            "linux",
+		`os.cpus ? os.cpus().length : 1`:            "1",
+		`[!fs.promises.readFile, !!Writable.toWeb]`: "true,false",
+		`[os.cpus === undefined, null != os.cpus]`:  "true,false",
+		`os.EOL && os.cpus ? "present" : "missing"`: "missing",
 
 		// Other values of the same names are unaffected.
 		`[typeof hostname, "type" in { type: undefined }, "type" in Response.prototype, { cpus: 2 }.cpus || 1]`: "undefined,true,true,2",
+
+		`["cpus" in { cpus: NaN }, "cpus" in { get cpus() { os.calls = 1 } }, os.calls]`: "true,true,",
 	} {
 		expectInBundles(t, imports, test, want)
 	}
@@ -138,6 +139,19 @@ func TestOptionalImportsOfNodeModules(t *testing.T) {
 	} {
 		expectInBundles(t, statements, "typeof m", want)
 	}
+	for statements, want := range map[string]string{
+		`try { m = require("os"); other = require("fs"); found = true } catch {}`:                                "fallback",
+		`try { m = (await import("os")).default } catch {}`:                                                      "fallback",
+		`try { const zlib = require("zlib"); m = zlib.gzipSync } catch {}`:                                       "fallback",
+		`try { const os = require("os"); m = os.hostname() } catch {}`:                                           "fallback",
+		`try { m = require("os") } catch {} m &&= m.platform() + m.hostname()`:                                   "fallback",
+		`try { const os = await import("node:os"); m = os.EOL } catch (e) { throw e }`:                           "\n",
+		`try { const { Agent } = require("https"); m = typeof new Agent() } catch (e) { throw e }`:               "object",
+		`try { m = typeof require("node:http").Agent } catch (e) { throw e }`:                                    "function",
+		`try { const fs = require("fs"); m = fs.existsSync("a") && fs.readFileSync("a") } catch (e) { throw e }`: "false",
+	} {
+		expectInBundles(t, "let m, other, found;"+statements, `m ?? "fallback"`, want)
+	}
 	// Each file gets its own answer.
 	const source = `import library from "library"; let m; try { m = require("fs") } catch {}
 		export const load = () => [typeof m, library].join()`
@@ -160,7 +174,11 @@ func TestShimsOfProcess(t *testing.T) {
 		`if (!("process" in globalThis)) Object.defineProperty(globalThis, "process", { value: SHIM })`,
 		`if (!globalThis.process) Object.assign(globalThis, { process: SHIM })`,
 		`(function (root) { root.process ??= SHIM })(globalThis)`,
-		`(function () { if (globalThis.process) return; globalThis.process = SHIM })()`,
+		`if (!globalThis.process) { const process = SHIM; Object.assign(globalThis, { process }) }`,
+		`if (!globalThis.process) { globalThis.process = {}; process.env = SHIM.env }`,
+		`globalThis.process = globalThis.process?.env ? globalThis.process : SHIM`,
+		`const p = globalThis.process ??= {}; p.env ??= SHIM.env`,
+		`const env = {}; globalThis.process ??= { env }; globalThis.process ??= { env: {} }; Object.assign(env, SHIM.env)`,
 		`globalThis.process ??= {}; globalThis.process.env ??= SHIM.env`,
 		`globalThis.process ??= {}; process.env = process.env || SHIM.env`,
 		`globalThis.process ??= SHIM; globalThis.process ??= { env: { REGION: "second" } }`,
@@ -168,9 +186,11 @@ func TestShimsOfProcess(t *testing.T) {
 		`const process = typeof globalThis.process === "undefined" ? SHIM : globalThis.process`,
 		strict + `globalThis.process ??= SHIM`,
 	} {
-		shim = strings.ReplaceAll(shim, "SHIM", `{ env: { REGION: "eu", STAGE: "test" } }`)
+		shim = strings.ReplaceAll(shim, "SHIM", `{ env: { REGION: "eu", STAGE: "test" }, cwd() { throw new Error("no process") } }`)
 		expectInEveryForm(t, shim, `[process.env.REGION, { ...process.env }.STAGE, process.cwd()]`, "eu,live,/")
 	}
+	expectInEveryForm(t, `globalThis.process ??= { browser: true, exit: () => "own", versions: { app: "1" }, env: { A: "a" } }`,
+		`[process.browser, process.exit(), process.versions.app, Object.keys(process.env)]`, "true,own,1,STAGE,A")
 	for _, replacement := range []string{
 		`globalThis.process = SHIM`,
 		`var process = SHIM`,
@@ -182,20 +202,19 @@ func TestShimsOfProcess(t *testing.T) {
 	}
 }
 
-func TestShimsOfOtherGlobals(t *testing.T) {
+func TestWorkingGlobalsBeatShims(t *testing.T) {
+	const englishOnly = `if (!Intl.PluralRules) Intl.PluralRules = class { select = () => "other" }`
 	for _, c := range []struct{ shim, expression, want string }{
-		{`globalThis.Buffer ??= { isBuffer: () => "own" }`, `[Buffer.isBuffer(), Buffer.from("a").toString("hex")]`, "own,61"},
-		{`if (typeof setImmediate !== "function") globalThis.setImmediate = () => "own"`, `setImmediate()`, "own"},
-		{`globalThis.WebSocket ??= class { state = "own" }`, `new WebSocket().state`, "own"},
-		{`globalThis.caches ||= { default: "own" }`, `caches.default`, "own"},
-		{`Intl.Locale ??= class { language = "own" }`, `new Intl.Locale("en_US").language`, "own"},
-		{`if (!Intl.ListFormat) Intl.ListFormat = class { format = () => "own" }`, `new Intl.ListFormat("cs").format()`, "own"},
-		{`if (!("PluralRules" in Intl)) Intl.PluralRules = class { select = () => "own" }`, `new Intl.PluralRules().select()`, "own"},
+		{englishOnly, `new Intl.PluralRules("pl").select(3)`, "few"},
+		{strict + englishOnly, `new Intl.PluralRules("pl").select(3)`, "few"},
+		{`Intl.ListFormat ??= class { format = () => "own" }`, `new Intl.ListFormat("de").format(["a", "b"])`, "a und b"},
+		{`if (typeof Buffer === "undefined") globalThis.Buffer = { isBuffer: () => false }`, `Buffer.isBuffer(Buffer.of())`, "true"},
+		{`globalThis.setImmediate ??= (f) => setTimeout(f, 0)`, `await new Promise((resolve) => setImmediate(resolve, 42))`, "42"},
 		{`globalThis.AsyncLocalStorage ??= class { run = () => "own" }`, `new AsyncLocalStorage().run(1, () => "built in")`, "built in"},
 	} {
 		expectInEveryForm(t, c.shim, c.expression, c.want)
 	}
-	expectInBundles(t, `import { Buffer as B } from "node:buffer"; globalThis.Buffer ??= B`, `[Buffer === B, Buffer.of(97)]`, "true,a")
+	expectInEveryForm(t, `globalThis.WebSocket ??= class { state = "own" }`, `new WebSocket().state`, "own") // the platform's only throws
 }
 
 func TestOnlyAShimMissesTheGlobals(t *testing.T) {
@@ -205,8 +224,9 @@ func TestOnlyAShimMissesTheGlobals(t *testing.T) {
 		{`const early = ` + stage + `; globalThis.process ??= { env: {} }`, "early", "live"},
 		{`if (process.env) process.env = { STAGE: "own" }`, stage, "own"},
 		{`if (typeof process !== "undefined") globalThis.process = undefined`, stage, "none"},
-		{`const o = {}; if (typeof Buffer !== "undefined") o.Buffer = Buffer; else o.Buffer = Array`, `o.Buffer === Buffer`, "true"},
-		{`const o = { env: process.env }; o.env ??= {}`, `o.env === process.env`, "true"},
+		{`const o = {}; if (typeof process !== "undefined") o.process = 1; else o.process = 2`, `o.process`, "1"},
+		{`const o = {}; if (typeof process === "undefined") o.env = 2; else o.env = 1`, `o.env`, "1"},
+		{`const o = { env: process.env }; o.env ??= { A: "a" }`, `[o.env === process.env, process.env.A]`, "true,"},
 		{`const o = {}; o.env ??= {}; o.process ||= { env: {} }`, `JSON.stringify(o)`, `{"env":{},"process":{"env":{}}}`},
 		{`const pick = (env) => (env ||= {})`, `pick(process.env) === process.env`, "true"},
 		{`const p = globalThis.process ?? { env: {} }; process.env.LATE = "1"`, `[p.env.STAGE, p.env.LATE]`, "live,1"},

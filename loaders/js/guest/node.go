@@ -5,6 +5,7 @@ package guest
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -53,7 +54,7 @@ func resolveNodeModule(b api.PluginBuild, a api.OnResolveArgs) (api.OnResolveRes
 		return api.OnResolveResult{}, nil
 	case !known && a.Kind == api.ResolveJSImportStatement:
 		return api.OnResolveResult{}, fmt.Errorf("import %.100q: cocache does not provide this module of Node", a.Path)
-	case a.Kind != api.ResolveJSImportStatement && slices.Contains(hollowModules, name) && catchesFailure(a):
+	case a.Kind != api.ResolveJSImportStatement && slices.Contains(hollowModules, name) && isOnlyTestedFor(a):
 		name = optionalPrefix + name
 	}
 	return api.OnResolveResult{Path: name, Namespace: nodeNamespace, SideEffects: api.SideEffectsFalse}, nil
@@ -63,19 +64,20 @@ func resolveNodeModule(b api.PluginBuild, a api.OnResolveArgs) (api.OnResolveRes
 var hollowModules = strings.Fields(`child_process cluster dgram dns dns/promises domain fs fs/promises http http2 https
 	inspector inspector/promises net os readline readline/promises repl sqlite tls trace_events v8 vm wasi worker_threads zlib`)
 
-// catchesFailure reports whether a file imports a module only in try blocks, or with a catch handler. esbuild does
-// not tell a plugin that, but it tolerates exactly those imports if it cannot resolve them.
-func catchesFailure(a api.OnResolveArgs) bool {
-	ignoreOthers := api.Plugin{Name: "ignore-other-imports", Setup: func(b api.PluginBuild) {
-		b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(other api.OnResolveArgs) (api.OnResolveResult, error) {
-			return api.OnResolveResult{External: other.Kind != api.ResolveEntryPoint && other.Path != a.Path}, nil
-		})
-	}}
-	result := api.Build(api.BuildOptions{
-		EntryPoints: []string{a.Importer}, Bundle: true, Format: api.FormatESModule,
-		LogLevel: api.LogLevelSilent, Plugins: []api.Plugin{ignoreOthers},
-	})
-	return len(result.Errors) == 0
+// endOfTest matches what follows an import that tests for a module: a catch handler, or the end of a try block. That block may
+// still assign other modules, functions and flags. One that goes on to use the module also catches its functions' errors.
+const endOfTest = `\.catch\(|\)?(\.[a-z]\w*)?` +
+	`([;,][\w$. ]+=((await )?(require|import)\("[^"]*"\)|[\w$!]+)(\.[a-z]\w*)?)*;?\}+catch\b`
+
+// isOnlyTestedFor reports whether each of a file's imports of a module is such a test.
+func isOnlyTestedFor(a api.OnResolveArgs) bool {
+	normalized := api.Build(api.BuildOptions{EntryPoints: []string{a.Importer}, MinifyWhitespace: true, LogLevel: api.LogLevelSilent})
+	if len(normalized.OutputFiles) == 0 {
+		return false
+	}
+	pattern := regexp.MustCompile(`(?:require|import)\("` + regexp.QuoteMeta(a.Path) + `"\)(` + endOfTest + `)?`)
+	imports := pattern.FindAllSubmatch(normalized.OutputFiles[0].Contents, -1)
+	return len(imports) > 0 && !slices.ContainsFunc(imports, func(match [][]byte) bool { return match[1] == nil })
 }
 
 // nameMissingImports makes the call of an absent export fail with its name. esbuild writes the call as

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/featuretest"
 )
 
@@ -78,9 +79,11 @@ const refusedProcessMethods = "abort chdir dlopen eventNames exit getActiveResou
 	"hasUncaughtExceptionCaptureCallback kill listenerCount listeners loadEnvFile openStdin rawListeners reallyExit " +
 	"setSourceMapsEnabled setUncaughtExceptionCaptureCallback"
 
+var processWord = lazy.Regexp(`\bprocess\b`)
+
 // StandInNames returns the names under which a script may find a function of Node's that only throws.
 func StandInNames(script string) (names []string) {
-	if strings.Contains(script, "process") {
+	if strings.Contains(script, "process") && processWord().MatchString(script) {
 		names = strings.Fields(refusedProcessMethods)
 	}
 	if strings.Contains(script, "Console") {

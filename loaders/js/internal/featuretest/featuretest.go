@@ -2,7 +2,7 @@
 // that the rest of the script can use:
 //
 //   - A stand-in is a function of Node's that only throws. Packages extend or wrap such functions without calling them.
-//   - A shim's test must let it replace a global, which other code of the script may use before or without that shim.
+//   - The global process would keep a shim from running. The shim's members are merged into it.
 //
 // The syntax only selects the places. The platform's features.cjs decides by the values that it gets there.
 package featuretest
@@ -22,23 +22,12 @@ import (
 // Global is the variable with the functions that rewritten code calls.
 const Global = "__cocacheFeatures"
 
-// shimmed has the names of what scripts had to supply themselves before release 0.6.0. AsyncLocalStorage is not
-// among them, because its shims pass one call's store to another.
-var shimmed = []string{
-	"process", "env", "Buffer", "setImmediate", "clearImmediate", "caches", "WebSocket",
-	"Locale", "PluralRules", "ListFormat", "RelativeTimeFormat",
-}
-
 // Rewrite changes a tree of esbuild's output. standIns has the names that stand-ins may have, and may be empty.
 func Rewrite(tree *ast.Program, standIns []string) {
-	isMentioned := func(name string) bool { return name != "env" && strings.Contains(tree.File.Source(), name) }
-	if len(standIns) == 0 && !slices.ContainsFunc(shimmed, isMentioned) {
+	if len(standIns) == 0 && !strings.Contains(tree.File.Source(), "process") {
 		return
 	}
-	r := rewriter{standIns: map[string]bool{}, isEdited: map[any]bool{}}
-	for _, name := range standIns {
-		r.standIns[name] = true
-	}
+	r := rewriter{standIns: standIns, targets: map[any]ast.Expression{}, isEdited: map[*ast.Expression]bool{}}
 	syntaxtree.Inspect(tree.Body, r.visit)
 	for _, edit := range r.edits {
 		edit()
@@ -47,48 +36,60 @@ func Rewrite(tree *ast.Program, standIns []string) {
 
 // rewriter collects edits, so that its walk does not meet its own code.
 type rewriter struct {
-	standIns map[string]bool
+	standIns []string
+	targets  map[any]ast.Expression // the left sides of assignments, by their right sides
 	edits    []func()
-	isEdited map[any]bool // by slot or node
+	isEdited map[*ast.Expression]bool
 }
 
-func (r *rewriter) edit(place any, apply func()) {
+func (r *rewriter) edit(place *ast.Expression, apply func()) {
 	if !r.isEdited[place] {
 		r.isEdited[place] = true
 		r.edits = append(r.edits, apply)
 	}
 }
 
+// visit needs no case for ??, ??= and ||=, which esbuild has rewritten.
 func (r *rewriter) visit(node any) bool {
-	if c, ok := choiceOf(node); ok {
-		r.findShims(c)
-		r.hideStandIns(c.condition)
-		return true
-	}
 	switch n := node.(type) {
-	case *ast.UnaryExpression, *ast.BinaryExpression:
-		r.hideStandIns(new(n.(ast.Expression)))
 	case *ast.AssignExpression:
-		r.findDefaultValue(n)
-	case *ast.BlockStatement:
-		r.findEarlyReturns(n.List)
+		r.targets[n.Right] = n.Left
+	case *ast.IfStatement:
+		r.visitCondition(n, &n.Test, n.Consequent, n.Alternate)
+	case *ast.ConditionalExpression:
+		r.visitCondition(n, &n.Test, &n.Consequent, &n.Alternate)
+	case *ast.UnaryExpression:
+		r.visitCondition(n, new(ast.Expression(n)), nil, nil)
+	case *ast.BinaryExpression:
+		switch n.Operator {
+		case token.LOGICAL_AND:
+			r.visitCondition(n, &n.Left, &n.Right, nil)
+		case token.LOGICAL_OR:
+			r.visitCondition(n, &n.Left, nil, &n.Right)
+		default:
+			r.visitCondition(n, new(ast.Expression(n)), nil, nil)
+		}
 	}
 	return true
 }
 
-func (r *rewriter) hideStandIns(condition *ast.Expression) {
-	if len(r.standIns) == 0 {
-		return
-	}
+// visitCondition takes the condition of a node, and the code that runs for each outcome.
+func (r *rewriter) visitCondition(node any, condition *ast.Expression, ifTrue, ifFalse any) {
 	for _, p := range probesOf(condition, true) {
-		if isTypeOfProperty := p.operator == token.TYPEOF && p.owner != nil; isTypeOfProperty || r.standIns[p.name] {
+		isProcess := p.name == "process" || p.name == "env" && p.owner != nil
+		switch {
+		case slices.Contains(r.standIns, p.name):
 			r.filter(p, "unlessStandIn")
+		case isProcess && p.ifExists:
+			r.findShims(p, node, ifFalse)
+		case isProcess:
+			r.findShims(p, node, ifTrue)
 		}
 	}
 }
 
-// filter passes a probe's value and further arguments to a function of Global, which may hide that value.
-func (r *rewriter) filter(p probe, function string, arguments ...ast.Expression) {
+// filter passes a probe's value to a function of Global, which may hide it. An owner that is a variable follows.
+func (r *rewriter) filter(p probe, function string) {
 	r.edit(p.slot, func() {
 		value := *p.slot
 		at := value.Idx0()
@@ -96,7 +97,11 @@ func (r *rewriter) filter(p probe, function string, arguments ...ast.Expression)
 			*p.slot = call("within", value, literal(p.name, at), helper(function, at))
 			return
 		}
-		*p.slot = call(function, value, arguments...)
+		var owner []ast.Expression
+		if variable, ok := stored(p.owner).(*ast.Identifier); ok {
+			owner = append(owner, variable)
+		}
+		*p.slot = call(function, value, owner...)
 		if _, isVariable := value.(*ast.Identifier); isVariable && p.operator == token.TYPEOF { // it may be undeclared
 			typeOf := &ast.UnaryExpression{Operator: token.TYPEOF, Idx: at, Operand: value}
 			*p.slot = &ast.ConditionalExpression{

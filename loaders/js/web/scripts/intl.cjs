@@ -153,15 +153,16 @@ function service(name, create, bound, methods) {
   return Service;
 }
 
-const classes = {
+const namespace = {
   DateTimeFormat: service("DateTimeFormat", dateTimeFormat, "format", ["formatToParts", "resolvedOptions"]),
   NumberFormat: service("NumberFormat", numberFormat, "format", ["formatToParts", "resolvedOptions"]),
   Collator: service("Collator", collator, "compare", ["resolvedOptions"]),
   PluralRules: service("PluralRules", pluralRules, null, ["select", "resolvedOptions"]),
   ListFormat: service("ListFormat", listFormat, null, ["format", "formatToParts", "resolvedOptions"]),
   RelativeTimeFormat: service("RelativeTimeFormat", relativeTimeFormat, null, ["format", "formatToParts", "resolvedOptions"]),
+  getCanonicalLocales,
+  [Symbol.toStringTag]: "Intl",
 };
-const namespace = { ...classes, getCanonicalLocales, [Symbol.toStringTag]: "Intl" };
 
 /** @param {string} member @param {string} path */
 const refusal = (member, path = member) => () => native.refuse(member, `Intl.${path} is not supported`);
@@ -237,4 +238,4 @@ const observed = new Proxy(namespace, {
   },
 });
 
-module.exports = { Intl: observed, classes, dateTimeFormat, numberFormat, collator, changeCase };
+module.exports = { Intl: observed, dateTimeFormat, numberFormat, collator, changeCase };
