@@ -136,7 +136,7 @@ func (a *Account) contenders(now time.Time) (c contenders) {
 	return c
 }
 
-// UnblockInTurn is Unblock for an engine that cannot yield. If enough of the loader's other loads are runnable,
+// UnblockInTurn is Unblock for an engine that cannot yield. If enough of the loader's older loads are runnable,
 // the task stays blocked until it is its turn. The engine must then call AwaitTurn before the call continues.
 func (t *Task) UnblockInTurn() {
 	t.update(func() {
@@ -146,7 +146,7 @@ func (t *Task) UnblockInTurn() {
 			t.blocks--
 			return
 		}
-		t.turn, t.queuedAt = make(chan struct{}), time.Now()
+		t.turn = make(chan struct{})
 		t.job.account.queuedTasks++
 	})
 }
@@ -154,14 +154,17 @@ func (t *Task) UnblockInTurn() {
 // IsQueued reports whether AwaitTurn would wait.
 func (t *Task) IsQueued() bool { return t.pendingTurn() != nil }
 
-// AwaitTurn waits until the task may continue after UnblockInTurn, or ctx ends.
-func (t *Task) AwaitTurn(ctx context.Context) {
-	if turn := t.pendingTurn(); turn != nil {
-		select {
-		case <-turn:
-		case <-ctx.Done():
-		}
+// AwaitTurn waits until the task may continue after UnblockInTurn, or ctx ends. It reports whether it had to wait.
+func (t *Task) AwaitTurn(ctx context.Context) bool {
+	turn := t.pendingTurn()
+	if turn == nil {
+		return false
 	}
+	select {
+	case <-turn:
+	case <-ctx.Done():
+	}
+	return true
 }
 
 func (t *Task) pendingTurn() <-chan struct{} {
@@ -174,26 +177,46 @@ func (t *Task) pendingTurn() <-chan struct{} {
 	return t.turn
 }
 
-// grantTurns unblocks the oldest queued tasks for which there is room.
+// grantTurns unblocks the queued tasks for which older ones leave room.
+//
+// A task that waits for I/O behind a queued one could not continue either, so it is delayed too. The burst
+// that it has started with may be what slows its response.
 func (a *Account) grantTurns() {
 	if a.queuedTasks == 0 {
 		return
 	}
 	now, isPaced := time.Now(), a.isPaced()
-	room := runnablePerCPU*a.scheduler.cpus - a.contenders(now).runnable
+	room, inQueue := runnablePerCPU*a.scheduler.cpus, false
 	for _, l := range a.backlog.loads {
-		if l.task != nil && l.task.turn != nil && (room > 0 || !isPaced) {
-			l.task.dequeue(now)
+		t := l.task
+		if t == nil {
+			continue
+		}
+		if t.turn != nil && (room > 0 || !isPaced || t.ended) {
+			t.dequeue()
+		}
+		isRunnable := !t.since.IsZero()
+		if isRunnable && t.hasPriority() {
 			room--
 		}
+		inQueue = inQueue || t.turn != nil
+		t.countDelay(now)
+		t.delayed = inQueue && !isRunnable
 	}
 }
 
-func (t *Task) dequeue(now time.Time) {
+func (t *Task) dequeue() {
 	close(t.turn)
 	t.turn = nil
-	t.paused += now.Sub(t.queuedAt)
 	t.job.account.queuedTasks--
 	t.blocks--
 	t.followState()
+}
+
+// countDelay adds the time since its last call to the task's pauses, if the task is delayed.
+func (t *Task) countDelay(now time.Time) {
+	if t.delayed {
+		t.paused += now.Sub(t.counted)
+	}
+	t.counted = now
 }

@@ -211,37 +211,68 @@ func TestLastingOverloadWaitsBeforeTheStart(t *testing.T) {
 	})
 }
 
-func TestTurnsGoToTheOldestAndCountAsPauses(t *testing.T) {
+func TestOnlyOlderLoadsDelayATask(t *testing.T) {
 	const origin, cost = 100 * time.Millisecond, time.Second
-	synctest.Test(t, func(t *testing.T) {
-		a := newAccount(New(1), "tenant", Share{})
-		a.costs.usual = cost
-		var loads sync.WaitGroup
-		// The third load returns last, when the first two are computing.
-		for i, want := range []time.Duration{0, 0, cost - 2*origin, cost - 2*tick} {
-			loads.Go(func() {
-				err := a.Run(t.Context(), []loader.Request{{LeaseEnd: time.Now().Add(lease)}}, loadTimeout, func(ctx context.Context) error {
-					task, err := a.Start(ctx, nil)
-					defer task.End()
-					task.Block()
-					if time.Sleep(origin); i == 2 {
-						time.Sleep(2*origin - 2*tick)
-					}
-					task.UnblockInTurn()
-					task.AwaitTurn(ctx)
-					if paused := task.TakePausedTime(); paused != want {
-						t.Errorf("load %d has waited for %v, want %v", i, paused, want)
-					}
-					time.Sleep(cost)
-					return err
-				})
-				if err != nil {
-					t.Error(err)
+	type timing struct{ origin, wantPause time.Duration }
+	// The loads start a tick apart, and two may compute at once.
+	for name, timings := range map[string][]timing{
+		"the older of two queued loads goes first": {
+			{origin: origin},
+			{origin: origin},
+			{origin: 3*origin - 2*tick, wantPause: cost - 2*origin},
+			{origin: origin, wantPause: cost - 2*tick},
+		},
+		"younger loads compute": {
+			{origin: 3 * origin},
+			{origin: origin},
+			{origin: origin},
+		},
+		"a response is pending behind a queued load": {
+			{origin: origin},
+			{origin: origin},
+			{origin: origin, wantPause: cost - 2*tick},
+			{origin: 3 * cost, wantPause: cost - 2*tick},
+		},
+		"a response is pending ahead of a queued load": {
+			{origin: 3 * cost},
+			{origin: origin},
+			{origin: origin},
+			{origin: origin, wantPause: cost - 2*tick},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a := newAccount(New(1), "tenant", Share{})
+				a.costs.usual = cost
+				var loads sync.WaitGroup
+				for i, c := range timings {
+					loads.Go(func() {
+						if paused, err := pauseOfLoad(t.Context(), a, c.origin, cost); err != nil || paused != c.wantPause {
+							t.Errorf("load %d was paused for %v, want %v; error: %v", i, paused, c.wantPause, err)
+						}
+					})
+					time.Sleep(tick)
 				}
+				loads.Wait()
+				time.Sleep(2 * tick)
 			})
-			time.Sleep(tick)
-		}
-		loads.Wait()
-		time.Sleep(2 * tick)
+		})
+	}
+}
+
+// pauseOfLoad runs a script's load, and returns what its timeout leaves out before it computes.
+func pauseOfLoad(ctx context.Context, a *Account, origin, cost time.Duration) (time.Duration, error) {
+	var paused time.Duration
+	err := a.Run(ctx, []loader.Request{{LeaseEnd: time.Now().Add(lease)}}, loadTimeout, func(ctx context.Context) error {
+		task, err := a.Start(ctx, nil)
+		defer task.End()
+		task.Block()
+		time.Sleep(origin)
+		task.UnblockInTurn()
+		task.AwaitTurn(ctx)
+		paused = task.TakePausedTime()
+		time.Sleep(cost)
+		return err
 	})
+	return paused, err
 }

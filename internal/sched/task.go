@@ -29,8 +29,9 @@ type Task struct {
 	baseline  time.Duration // what its process had been charged then
 	estimated time.Duration // charged to the tenant in advance of Charge
 
-	turn     chan struct{} // nil unless it is queued after UnblockInTurn
-	queuedAt time.Time     // up to when paused includes that wait
+	turn    chan struct{} // nil unless it is queued after UnblockInTurn
+	delayed bool          // it is queued, or blocked behind a queued task
+	counted time.Time     // up to when paused includes that delay
 }
 
 // Start waits until the tenant may run a call for the requests, and returns it as a runnable task
@@ -132,7 +133,7 @@ func (t *Task) Yield(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// TakePausedTime returns for how long, since the last call, the task has waited for its turn, or its process
+// TakePausedTime returns for how long, since the last call, the task was delayed by older ones, or its process
 // was paused because of other tenants or the cap.
 func (t *Task) TakePausedTime() (paused time.Duration) {
 	if t == nil {
@@ -145,10 +146,7 @@ func (t *Task) TakePausedTime() (paused time.Duration) {
 	if t.process != nil {
 		t.process.countPause(now)
 	}
-	if t.turn != nil {
-		t.paused += now.Sub(t.queuedAt)
-		t.queuedAt = now
-	}
+	t.countDelay(now)
 	paused, t.paused = t.paused, 0
 	if paused > 0 {
 		t.refuseIfLate()
@@ -198,9 +196,6 @@ func (t *Task) End() {
 			return
 		}
 		t.ended = true
-		if t.turn != nil {
-			t.dequeue(time.Now())
-		}
 		if p := t.process; p != nil {
 			delete(p.tasks, t)
 			p.measure()

@@ -40,6 +40,7 @@ type attempt struct {
 	activity  guest.Activity
 	evicted   bool // it was stopped because it computed for too long in a shared worker
 	overload  int  // pool.overloads when it began
+	blocks    int  // member.blocks when it began
 
 	task   *sched.Task // may be nil; set before the call runs
 	asleep bool
@@ -166,7 +167,11 @@ func (a *attempt) Observe(activity guest.Activity) {
 	}
 	a.member.activities[a.activity]--
 	a.member.activities[activity]++
-	a.activity, a.wasBlocked = activity, a.wasBlocked || activity == guest.Blocked
+	a.activity = activity
+	if activity == guest.Blocked {
+		a.wasBlocked = true
+		a.member.blocks++
+	}
 	if p.computing() > p.heavy || a.member.activities[guest.Computing] > defaultHeavyCalls {
 		p.overloads++
 	}
@@ -223,13 +228,16 @@ func (p *pool) assess(a *attempt, err error) (again bool) {
 }
 
 // starved reports whether an attempt that timed out may only have lacked its share of the CPU:
-// too many calls computed, or its shared worker was too busy to report on it and stop it.
+// too many calls computed, its pooled runtime was occupied, or its shared worker was too busy to report
+// on it and stop it. Calls that await one promise all continue within one call's turn, and only that
+// call is reported as blocked.
 func (p *pool) starved(a *attempt) bool {
 	if a.isolated || a.slowSource.Load() {
 		return false
 	}
 	shared := a.soleCall != a.member.assigned
-	return a.overload != p.overloads || shared && a.activity == guest.Waiting && a.member.Ended()
+	wasBusy := a.blocks != a.member.blocks || shared && a.member.Ended()
+	return a.overload != p.overloads || a.activity == guest.Waiting && wasBusy
 }
 
 // lagging reports whether an attempt could have continued for a while, but an instance with other

@@ -58,13 +58,16 @@ func (i *stallingInstance) Ended() bool { return i.stalled }
 
 func TestWhichTimeoutsAreRepeated(t *testing.T) {
 	for name, c := range map[string]struct {
-		activities                                []guest.Activity
+		activities, neighbor                      []guest.Activity
 		alone, stalled, slowSource, waited, again bool
 	}{
 		"sleeping":                    {},
 		"looping":                     {activities: []guest.Activity{guest.Computing}},
 		"stuck in native code":        {activities: []guest.Activity{guest.Computing}, stalled: true},
 		"blocked earlier":             {activities: []guest.Activity{guest.Blocked, guest.Computing}, again: true},
+		"beside a blocked call":       {neighbor: []guest.Activity{guest.Blocked}, again: true},
+		"looping in another's turn":   {activities: []guest.Activity{guest.Computing}, neighbor: []guest.Activity{guest.Blocked}},
+		"slow origin, blocked call":   {neighbor: []guest.Activity{guest.Blocked}, slowSource: true},
 		"in a stalled worker":         {stalled: true, again: true},
 		"waited for body buffers":     {slowSource: true, waited: true},
 		"alone in a stalled worker":   {stalled: true, alone: true},
@@ -84,7 +87,11 @@ func TestWhichTimeoutsAreRepeated(t *testing.T) {
 			}
 			a := acquire()
 			if !c.alone {
-				p.release(acquire(), nil)
+				neighbor := acquire()
+				for _, activity := range c.neighbor {
+					neighbor.Observe(activity)
+				}
+				p.release(neighbor, nil)
 			}
 			for _, activity := range c.activities {
 				a.Observe(activity)

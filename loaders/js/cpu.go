@@ -41,7 +41,7 @@ func (a *attempt) reportActivity(activity guest.Activity) bool {
 	default:
 		a.asleep = false
 		a.woken.Store(time.Now().UnixNano())
-		a.task.Unblock()
+		a.task.UnblockInTurn()
 	}
 	return false
 }

@@ -62,8 +62,8 @@ func (h *host) endRequest() {
 // IsQueued reports whether AwaitTurn would wait.
 func (h *host) IsQueued() bool { return h.task.IsQueued() }
 
-// AwaitTurn waits until the call may continue after a request.
-func (h *host) AwaitTurn(ctx context.Context) { h.task.AwaitTurn(ctx) }
+// AwaitTurn waits until the call may continue after a request or a sleep. It reports whether it had to wait.
+func (h *host) AwaitTurn(ctx context.Context) bool { return h.task.AwaitTurn(ctx) }
 
 func (h *host) noteDeadline(ctx context.Context) {
 	if context.Cause(ctx) == context.DeadlineExceeded {

@@ -59,6 +59,7 @@ type member struct {
 	calls      int                    // running now
 	assigned   int                    // since it started
 	activities [guest.Blocked + 1]int // the number of calls with each
+	blocks     int                    // how often a call was reported as blocked
 	isolated   bool                   // its one call must stay alone
 	idle       *time.Timer
 	seat       *seat // the instance, unless it is a trusted script
@@ -199,7 +200,7 @@ func (p *pool) computing() (calls int) {
 }
 
 func (p *pool) assign(a *attempt, m *member) {
-	a.member, a.overload, m.isolated = m, p.overloads, a.isolated
+	a.member, a.overload, a.blocks, m.isolated = m, p.overloads, m.blocks, a.isolated
 	if m.assigned++; m.calls == 0 {
 		a.soleCall = m.assigned
 	}

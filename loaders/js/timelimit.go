@@ -14,7 +14,7 @@ const maxExtensions = maxAttempts - 1
 // overloaded during that period. Then the attempt continues for another period, because running it
 // again would repeat its requests when there is already too much to do. A period in which the
 // attempt itself waited for response buffers is like time in the queue, and does not count. Neither
-// does the time in which its worker was paused, or it waited for its turn.
+// does the time in which its worker was paused, or older calls delayed it.
 //
 // A context that is derived from it reports the timeout only through context.Cause.
 type timeLimit struct {

@@ -2,6 +2,7 @@ package js_test
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,10 +15,13 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// crowdingReader answers a read when two other loads of the account are computing. They do so for busyTime.
+// crowdingReader has two loads of the account, which compute for busyTime once the script reads a key or logs a line.
 type crowdingReader struct {
 	account  *sched.Account
 	busyTime time.Duration
+	tasks    []*sched.Task
+	crowded  chan struct{}
+	once     sync.Once
 	loads    sync.WaitGroup
 	finished atomic.Bool
 }
@@ -35,31 +39,52 @@ func (r *crowdingReader) compute(work func(*sched.Task)) {
 	})
 }
 
-func (r *crowdingReader) Read(context.Context, string, string) (capability.Read, bool, error) {
-	var started sync.WaitGroup
-	started.Add(2)
-	for range 2 {
-		r.loads.Go(func() {
-			r.compute(func(*sched.Task) {
-				started.Done()
-				started.Wait()
-				time.Sleep(r.busyTime)
-				r.finished.Store(true)
-			})
+// startLoad returns when the load is blocked.
+func (r *crowdingReader) startLoad() {
+	blocked := make(chan *sched.Task)
+	r.loads.Go(func() {
+		r.compute(func(task *sched.Task) {
+			task.Block()
+			blocked <- task
+			<-r.crowded
+			time.Sleep(r.busyTime)
+			r.finished.Store(true)
 		})
-	}
-	started.Wait()
+	})
+	r.tasks = append(r.tasks, <-blocked)
+}
+
+func (r *crowdingReader) crowd() {
+	r.once.Do(func() {
+		for _, task := range r.tasks {
+			task.Unblock()
+		}
+		close(r.crowded)
+	})
+}
+
+func (r *crowdingReader) Read(context.Context, string, string) (capability.Read, bool, error) {
+	r.crowd()
 	return capability.Read{}, false, nil
 }
 
-// loadBehindOthers loads a key of a costly script, whose ctx.get returns while its CPU is taken.
+func (r *crowdingReader) Write(line []byte) (int, error) {
+	r.crowd()
+	return len(line), nil
+}
+
+// loadBehindOthers loads a key of a costly script, during which older loads take the CPU.
 func loadBehindOthers(t *testing.T, spec js.Spec, busyTime time.Duration, body string) {
 	t.Helper()
 	r := &crowdingReader{account: sched.New(1).Account(sched.AccountOptions{MaxWait: generous}), busyTime: busyTime}
 	for range 2 {
 		r.compute(func(task *sched.Task) { task.Charge(time.Second) })
 	}
-	spec.Name, spec.Codec, spec.CPU, spec.Capabilities = "loader.js", "raw", r.account, capability.Set{Namespaces: r}
+	r.crowded = make(chan struct{})
+	r.startLoad()
+	r.startLoad()
+	spec.Name, spec.Codec, spec.CPU = "loader.js", "raw", r.account
+	spec.Capabilities = capability.Set{Namespaces: r, Log: slog.New(slog.NewTextHandler(r, nil))}
 	spec.Source = []byte(`export async function load(key, ctx) {` + body + `}`)
 	res, err := open(t, spec).Load(t.Context(), leased("k"))
 	if err != nil || string(res.Value) != "done" || !r.finished.Load() {
@@ -73,6 +98,18 @@ func TestCallAwaitsItsTurnAfterARequest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			loadBehindOthers(t, spec, 300*time.Millisecond, `await ctx.get("n", "k"); return "done"`)
+		})
+	}
+}
+
+func TestCallAwaitsItsTurnAfterASleep(t *testing.T) {
+	for name, spec := range map[string]js.Spec{"fresh": {}, "pooled": {State: js.Pooled}, "trusted": {Isolation: js.Trusted}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			loadBehindOthers(t, spec, 300*time.Millisecond, `
+				console.log("the older loads begin")
+				await new Promise((resolve) => setTimeout(resolve, 1))
+				return "done"`)
 		})
 	}
 }

@@ -54,22 +54,19 @@ type processor interface {
 	Vacate()
 }
 
-// queue is implemented by a Host that can make a call wait for older ones after a request. The request's result
-// arrives first, so that the call's timers can stand still meanwhile.
-type queue interface {
-	IsQueued() bool
-	AwaitTurn(context.Context)
+// pacer is implemented by a Host that can make a call wait for older ones after a request or a sleep. The
+// request's result arrives first, so that the call's timers can stand still meanwhile.
+type pacer interface {
+	AwaitTurn(context.Context) (waited bool)
 }
 
 // awaitTurn returns how long the call has waited.
 func (c *callState) awaitTurn() time.Duration {
-	q, ok := c.host.(queue)
-	if !ok || !q.IsQueued() {
-		return 0
-	}
 	began := time.Now()
-	q.AwaitTurn(c.ctx)
-	return time.Since(began)
+	if p, ok := c.host.(pacer); ok && p.AwaitTurn(c.ctx) {
+		return time.Since(began)
+	}
+	return 0
 }
 
 // unwind is the panic that ends a suspended call. Such a call does not hold the lock, so it

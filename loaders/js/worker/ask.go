@@ -17,7 +17,7 @@ type remoteHost struct {
 	ctx   context.Context // the call's
 	slots chan struct{}   // one element per unanswered request
 
-	queued atomic.Bool // a reply has said that the call must await its turn
+	needsTurn atomic.Bool // the call has slept, or a reply has said that it is queued
 }
 
 // Fetch is that of guest.Host: the host does it.
@@ -41,14 +41,13 @@ func (h *remoteHost) Get(ctx context.Context, namespace, key string) (capability
 	return reply.Read, reply.Found, reply.Err
 }
 
-// IsQueued reports whether the call must await its turn.
-func (h *remoteHost) IsQueued() bool { return h.queued.Load() }
-
-// AwaitTurn waits until the host lets the call continue, or ctx ends.
-func (h *remoteHost) AwaitTurn(ctx context.Context) {
-	h.queued.Store(false)
-	// If the question fails, the call or the worker is ending.
-	_, _ = h.exchange(ctx, func(id uint64) wire.Message { return &wire.Turn{CallID: h.call, ID: id} })
+// AwaitTurn waits until the host lets the call continue, or ctx ends. It reports whether it had to wait.
+func (h *remoteHost) AwaitTurn(ctx context.Context) bool {
+	if !h.needsTurn.Swap(false) {
+		return false
+	}
+	reply, err := h.exchange(ctx, func(id uint64) wire.Message { return &wire.Turn{CallID: h.call, ID: id} })
+	return err == nil && reply.Queued // if the question fails, the call or the worker is ending
 }
 
 // Log is that of guest.Host.
@@ -61,6 +60,9 @@ func (h *remoteHost) Observe(a guest.Activity) {
 	if a == guest.Computing {
 		h.tuner.wake() // so that it does not delay messages
 	}
+	if a == guest.Awake {
+		h.needsTurn.Store(true)
+	}
 	h.send(&wire.Activity{CallID: h.call, Activity: a})
 }
 
@@ -71,7 +73,11 @@ func (h *remoteHost) ask(ctx context.Context, question func(id uint64) wire.Mess
 		defer func() { <-h.slots }()
 	case <-ctx.Done():
 	}
-	return h.exchange(ctx, question)
+	reply, err := h.exchange(ctx, question)
+	if err == nil && reply.Queued {
+		h.needsTurn.Store(true)
+	}
+	return reply, err
 }
 
 // exchange is ask without the limit on unanswered requests.
@@ -87,9 +93,6 @@ func (h *remoteHost) exchange(ctx context.Context, question func(id uint64) wire
 	}
 	select {
 	case r := <-reply:
-		if r.Queued {
-			h.queued.Store(true)
-		}
 		return r, nil
 	case <-ctx.Done():
 		h.send(&wire.Cancel{CallID: h.call, ID: id})

@@ -70,10 +70,10 @@ func (e *SharedExitError) Error() string {
 
 func (e *SharedExitError) Unwrap() []error { return []error{guest.ErrDisplaced, e.Cause} }
 
-// queue is implemented by a guest.Host that can make a call wait for older ones after a request.
+// queue is implemented by a guest.Host that can tell in a reply whether the call must ask for its turn.
 type queue interface {
 	IsQueued() bool
-	AwaitTurn(context.Context)
+	AwaitTurn(context.Context) (waited bool)
 }
 
 // call is the host's record of a call that the worker is running.

@@ -71,9 +71,9 @@ func (p *Process) dispatch(m wire.Message) error {
 	case *wire.ReadBody:
 		p.answer(c, c.bodySlot, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
 	case *wire.Turn:
-		p.answer(c, c.bodySlot, m.ID, func(ctx context.Context, _ *wire.Reply) {
+		p.answer(c, c.bodySlot, m.ID, func(ctx context.Context, r *wire.Reply) {
 			if q, ok := c.host.(queue); ok {
-				q.AwaitTurn(ctx)
+				r.Queued = q.AwaitTurn(ctx)
 			}
 		})
 	case *wire.Query:
@@ -125,8 +125,8 @@ func (p *Process) answer(c *call, slots chan struct{}, id uint64, perform func(c
 		stack.Grow()
 		r := &wire.Reply{ID: id}
 		perform(ctx, r)
-		if q, ok := c.host.(queue); ok {
-			r.Queued = q.IsQueued()
+		if q, ok := c.host.(queue); ok && q.IsQueued() {
+			r.Queued = true
 		}
 		// A canceled request gets no reply, which the script would take for the origin's failure.
 		if ctx.Err() == nil {

@@ -306,7 +306,7 @@ func (m *ReadBody) code(c *coder) {
 	c.uint(&m.FetchID)
 }
 
-// Turn follows a Reply that is Queued. Its own Reply comes when the call may continue.
+// Turn follows a sleep, or a Reply that is Queued. Its own Reply comes when the call may continue.
 type Turn struct{ CallID, ID uint64 }
 
 func (m *Turn) code(c *coder) {
@@ -323,7 +323,7 @@ type Reply struct {
 	Read     capability.Read
 	Found    bool
 	Rows     []byte
-	Queued   bool // the call must ask for its Turn before it continues
+	Queued   bool // the call must ask for its Turn before it continues; after a Turn, it had to wait
 }
 
 func (m *Reply) code(c *coder) {
