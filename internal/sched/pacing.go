@@ -9,7 +9,7 @@ package sched
 //  2. Once a costly load ends before that line is empty, the line moves no faster than loads can be computed.
 //     Otherwise all of it would start whenever the started loads wait for their origin. Idle CPUs end that.
 //  3. Loads that have started together return from their origin together. Those that cannot yield then
-//     continue oldest first.
+//     continue oldest first, as they do after a sleep.
 
 import (
 	"context"
