@@ -96,9 +96,9 @@ func (s *Stream) releasable(set *Set, arrived int) int {
 	if s.err != nil || len(s.raw)-s.sent >= 2*set.reach { // so that small reads do not search the same bytes many times
 		ready = max(ready, len(s.raw)-set.reach)
 	}
-	earlier := len(s.raw) - arrived
-	if at := bytes.LastIndexByte(s.raw[earlier:], '\n'); at >= 0 {
-		ready = max(ready, earlier+at+1)
+	from := max(ready, len(s.raw)-arrived)
+	if at := bytes.LastIndexByte(s.raw[from:], '\n'); at >= 0 {
+		ready = from + at + 1
 	}
 	return ready
 }
