@@ -76,6 +76,19 @@ func TestFeatureTestsTellTheTruth(t *testing.T) {
 	expectInEveryForm(t, "", `Intl.NumberFormat.supportedLocalesOf(["en-u-nu-thai", "en-u-nu-latn"])`, "en-u-nu-latn")
 }
 
+func TestScriptThatCreatesAMissingClassAtItsTopLevelStarts(t *testing.T) {
+	const use = `(() => { try { return segmenter.segment(ascii.source) } catch (error) { return error.message } })()`
+	const declarations = `const ascii = /^[ -~]*$/; const segmenter = new Intl.Segmenter();`
+	expectInEveryForm(t, declarations, use+`.startsWith("Intl.Segmenter.prototype.segment is not supported")`, "true")
+	for _, guarded := range []string{
+		`let segmenter; try { const created = new Intl.Segmenter(); segmenter = created } catch {}`,
+		`const segmenter = Intl.Segmenter ? new Intl.Segmenter() : undefined`,
+		`let segmenter; if (Intl.Segmenter) segmenter = new Intl.Segmenter()`,
+	} {
+		expectInEveryForm(t, guarded, "typeof segmenter", "undefined")
+	}
+}
+
 func TestFeatureTestsOfNodeModules(t *testing.T) {
 	const imports = `import os from "node:os"; import * as zlib from "zlib"; import fs from "fs"; import https from "https"
 		import { createCipheriv, createHash } from "node:crypto"; import { Writable } from "stream";`

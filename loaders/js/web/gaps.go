@@ -44,6 +44,26 @@ func needsWebSocket(script string) bool {
 		(strings.Contains(script, "Unknown JavaScript runtime without WebSocket support") || !webSocketTest().MatchString(script))
 }
 
+// topLevelConstruction matches esbuild's output for a declaration outside of any block or function.
+var topLevelConstruction = lazy.Regexp(`^(?:(?:var|let|const) |\S.*, )[\w$]+ = (?:/\* @__PURE__ \*/ )?new Intl\.(\w+)\(`)
+
+// requiredMembers returns the members of Intl without which a script could not even start. Packages such as
+// string-width create a Segmenter there, and need it only for some texts.
+func requiredMembers(script string) (names []string) {
+	if !strings.Contains(script, "new Intl.") {
+		return nil
+	}
+	for line := range strings.Lines(script) {
+		if !strings.Contains(line, "new Intl.") { // the pattern is slow
+			continue
+		}
+		if match := topLevelConstruction().FindStringSubmatch(line); match != nil && slices.Contains(intl.Missing, match[1]) {
+			names = append(names, match[1])
+		}
+	}
+	return names
+}
+
 // PolyfilledMembers returns the members of Intl that a script seems to assign or define. A wrong guess can
 // cause a refusal, but no wrong result.
 func PolyfilledMembers(script string) (names []string) {

@@ -34,6 +34,7 @@ type Platform struct {
 	patterns *patternCache
 
 	polyfilled     []string // members of Intl
+	required       []string // likewise
 	needsWebSocket bool
 }
 
@@ -51,6 +52,7 @@ func NewPlatformFor(script string) *Platform {
 	p := new(*basePlatforms[utcGlobals() != nil]())
 	p.patterns = &patternCache{}
 	p.polyfilled = PolyfilledMembers(script)
+	p.required = requiredMembers(script)
 	p.needsWebSocket = needsWebSocket(script)
 	for _, part := range parts() {
 		if slices.ContainsFunc(part.triggers, func(s string) bool { return strings.Contains(script, s) }) ||

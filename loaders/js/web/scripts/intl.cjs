@@ -1,7 +1,7 @@
 // Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat. Locale has its own file.
 //
-// What is missing is absent. Under "use no fallbacks", it looks present and refuses when it is used, unless the script
-// has a polyfill for it.
+// What is missing is absent. Under "use no fallbacks", or if the script cannot start without it, it looks present and
+// refuses when it is used, unless the script has a polyfill for it.
 
 /**
  * @typedef {{type: string, value: string}} Part
@@ -22,6 +22,7 @@
  *   missing: string,
  *   allowsFallbacks: boolean,
  *   isPolyfilled(member: string): boolean,
+ *   isRequired(member: string): boolean,
  *   noteGap(member: string, message: string): void,
  *   notePolyfill(member: string): void,
  *   refuse(member: string, message: string): never,
@@ -49,7 +50,10 @@ function getCanonicalLocales(locales = []) {
 }
 
 /** @param {string} member */
-const looksComplete = (member) => !native.allowsFallbacks && !native.isPolyfilled(member);
+const hasStandIns = (member) => !native.allowsFallbacks || native.isRequired(member);
+
+/** @param {string} member */
+const looksComplete = (member) => hasStandIns(member) && !native.isPolyfilled(member);
 
 /**
  * Reports whether a constructor supports a locale. Passing over one that Node.js would use is a gap.
@@ -195,7 +199,7 @@ for (const member of Object.keys(refused).filter((name) => name in namespace)) a
 
 /** @param {string} member */
 function addRefusals(member, methods = "") {
-  if (native.allowsFallbacks) return;
+  if (!hasStandIns(member)) return;
   for (const name of methods.split(" ")) {
     const value = refusal(member, `${member}.prototype.${name}`);
     Object.defineProperty(Reflect.get(namespace, member).prototype, name, { value, writable: true, configurable: true });
