@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/loaders/internal/masking"
 )
@@ -142,6 +143,8 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 	return nil
 }
 
+var placeholderStart = lazy.Regexp(`(\{|%(25)*7[Bb]){2}secret`)
+
 // disarm spoils the placeholders that an origin has written. HTTP clients send cookies, validators and
 // locations back by themselves, and an origin must not be able to ask for a secret in that way.
 func disarm(header map[string][]string) {
@@ -150,7 +153,7 @@ func disarm(header map[string][]string) {
 			if !placeholder.InData([]byte(v), nil) {
 				continue
 			}
-			v = strings.ReplaceAll(v, "secret", "secret_")
+			v = placeholderStart().ReplaceAllString(v, "${0}_")
 			if isStillFilled := placeholder.Names(v) != nil || strings.Contains(unescape(v), "{{secret:"); isStillFilled {
 				v = ""
 			}
