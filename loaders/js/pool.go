@@ -200,7 +200,10 @@ func (p *pool) computing() (calls int) {
 }
 
 func (p *pool) assign(a *attempt, m *member) {
-	a.member, a.overload, a.blocks, m.isolated = m, p.overloads, m.blocks, a.isolated
+	a.member = m
+	a.overload = p.overloads
+	a.blocks = m.blocks
+	m.isolated = a.isolated
 	if m.assigned++; m.calls == 0 {
 		a.soleCall = m.assigned
 	}
