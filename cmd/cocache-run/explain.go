@@ -21,6 +21,7 @@ var tierNames = map[string]string{"l2": "memory", "l1": "Redis"}
 
 type explain struct {
 	keyArgument
+	variantFlags
 	eitherAPI
 }
 
@@ -57,7 +58,7 @@ func (e explain) Run(ctx context.Context, io *streams, api *apiClient) error {
 		Entry         *entryDetails
 		Invalidations *invalidationLog
 	}
-	return api.report(ctx, io, request{method: http.MethodGet, path: client.Key(e.Namespace, key) + "/explain"}, &found, func() string {
+	return api.report(ctx, io, request{method: http.MethodGet, path: client.Key(e.Namespace, key) + "/explain", query: e.query()}, &found, func() string {
 		text := sheet{explained(found.Explanation)}
 		if found.Entry != nil {
 			text.entry(*found.Entry, found.L1.State)
@@ -113,9 +114,9 @@ func timeAndAge(t time.Time) string {
 // explained has a line for what a read would do, and one for each thing that is known.
 func explained(e admin.Explanation) string {
 	var text sheet
-	why, hint, hasHint := strings.Cut(e.Why, "\n")
-	text.line("next read", cmp.Or(tierNames[e.Next], e.Next)+": "+why)
-	if hasHint {
+	lines := strings.Split(e.Why, "\n")
+	text.line("next read", cmp.Or(tierNames[e.Next], e.Next)+": "+lines[0])
+	for _, hint := range lines[1:] {
 		text.line("hint", hint)
 	}
 	if n := e.NotCached; n != nil {

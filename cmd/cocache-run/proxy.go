@@ -20,6 +20,8 @@ type proxyCommand struct {
 	Listen        string   `default:"127.0.0.1:8000" placeholder:"ADDRESS" help:"Address for clients (default: ${default})."`
 	Host          []string `placeholder:"NAME" help:"Serve only these host names."`
 	PassHost      bool     `help:"Send the client's Host header to the origin. Your own application usually needs this; a third-party API does not."`
+	Trusted       []string `name:"trusted-proxies" placeholder:"NETWORK" help:"Networks of your load balancers, such as 10.0.0.0/8. The origin gets their X-Forwarded-Proto and other forwarding headers."`
+	TrustSocket   bool     `name:"trust-unix-socket" help:"Keep the forwarding headers of clients on a Unix socket."`
 	Timeout       string   `placeholder:"DURATION" help:"How long to wait for the origin's response headers (default: 1m)."`
 	TTL           string   `name:"ttl" placeholder:"DURATION" help:"Cache responses that state no lifetime for this long, such as 30s."`
 	OverrideTTL   string   `name:"override-ttl" placeholder:"DURATION" help:"Cache responses for this long even if they have no-cache or another lifetime. Those with private, no-store or Set-Cookie, and the answers to requests with credentials, are still not shared."`
@@ -106,6 +108,10 @@ func (p proxyCommand) configuration(maxValueBytes int64) string {
 	}
 	b.WriteString("version: 1\nlisten:\n  proxy:\n")
 	add("    address:", p.Listen)
+	addList("    trusted-proxies:", "      ", p.Trusted)
+	if p.TrustSocket {
+		b.WriteString("    trust-unix-socket: true\n")
+	}
 	if p.AccessLog {
 		b.WriteString("    access-log: true\n")
 	}
@@ -160,6 +166,7 @@ func (p proxyCommand) configuration(maxValueBytes int64) string {
 
 // proxyFlags maps a part of a field's path to the argument that sets it. The first match counts.
 var proxyFlags = []struct{ field, flag string }{
+	{".trusted-proxies", "--trusted-proxies"}, {".trust-unix-socket", "--trust-unix-socket"},
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
 	{"limits", "--max-size"}, {".cookies", "--ignore-cookie"},
 	{".harmless-headers", "--harmless-header"}, {".path", "--public-path"},

@@ -25,6 +25,7 @@ type getCommand struct {
 	Fresh    bool   `help:"Load the key again and store the result. Without the write scope, only skip the instance's memory."`
 	Cached   bool   `help:"Never load the key; fail if it is not cached."`
 	Position string `placeholder:"POSITION" help:"Wait for the write that printed this position in another region."`
+	variantFlags
 	tenantAPI
 }
 
@@ -46,7 +47,7 @@ func (g getCommand) Run(ctx context.Context, s *streams, api *apiClient) error {
 	if g.Position != "" {
 		header.Set(positionHeader, g.Position)
 	}
-	response, value, err := api.read(ctx, request{method: http.MethodGet, path: client.Key(g.Namespace, key), header: header})
+	response, value, err := api.read(ctx, request{method: http.MethodGet, path: client.Key(g.Namespace, key), query: g.query(), header: header})
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -22,12 +23,14 @@ type verify struct {
 	Rate      int      `default:"100" placeholder:"N" help:"Maximum loads per second (default ${default})."`
 	Settle    string   `default:"2s" placeholder:"DURATION" help:"How long an invalidation may take before a difference counts as stale (default ${default})."`
 	Repair    bool     `help:"Invalidate the stale entries."`
+	variantFlags
 	eitherAPI
 }
 
 // Run fails if an entry remains stale, or if errors left nothing to compare.
 func (v verify) Run(ctx context.Context, io *streams, api *apiClient) error {
 	query := url.Values{"sample": {strconv.Itoa(v.Sample)}, "rate": {strconv.Itoa(v.Rate)}, "settle": {v.Settle}}
+	maps.Copy(query, v.query())
 	if v.Repair {
 		query.Set("repair", "true")
 	}
@@ -111,7 +114,7 @@ func verificationText(r admin.Verification) string {
 	if r.Fresh+r.Stale == 0 {
 		lines = append(lines, "warning: no entry was compared, so stale entries may exist")
 		if r.Skipped > 0 {
-			lines = append(lines, "skipped entries had expired or changed, or are HTTP responses that a plain GET would not get, as with Vary or credentials")
+			lines = append(lines, "skipped entries had expired or changed, or are other variants of a URL; name one with --https or --header")
 		}
 	}
 	if r.Volatile > 0 {

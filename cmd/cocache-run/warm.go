@@ -26,6 +26,7 @@ type warmCommand struct {
 	File           string `arg:"" help:"File with one key per line, or - for standard input."`
 	Concurrency    int    `default:"200" placeholder:"N" help:"Maximum number of keys that load at the same time (default ${default})."`
 	IgnoreNotFound bool   `help:"Succeed even if the source does not have some of the keys."`
+	variantFlags
 	tenantAPI
 }
 
@@ -37,6 +38,8 @@ type warmReport struct {
 	NotFound int `json:"notFound"`
 	Failed   int `json:"failed"`
 	NotTried int `json:"notTried,omitempty"` // after an error that ended the command
+	// Warning says that the routes' visitors use other variants than those that were stored.
+	Warning string `json:"warning,omitempty"`
 	// The lists have the first maxWarmListed keys.
 	NotFoundKeys []string      `json:"notFoundKeys,omitempty"`
 	Failures     []warmFailure `json:"failures,omitempty"`
@@ -86,16 +89,22 @@ func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error 
 	}
 	w := warmer{progress: s.err}
 	w.read = func(ctx context.Context, keys []string) ([]warmItem, error) {
-		var response struct{ Items []warmItem }
-		_, err := api.call(ctx, batchRequest(c.Namespace, "get", "keys", keys), &response)
-		if err == nil && len(response.Items) != len(keys) {
-			err = fmt.Errorf("the service answered %d keys with %d items", len(keys), len(response.Items))
+		batch := batchRequest(c.Namespace, "get", "keys", keys)
+		batch.query = c.query()
+		response, body, err := api.read(ctx, batch)
+		if err != nil {
+			return nil, err
 		}
-		return response.Items, err
+		w.warnOnce(response.Header.Get("Cocache-Warning"))
+		var answer struct{ Items []warmItem }
+		if err = api.decode(body, &answer); err == nil && len(answer.Items) != len(keys) {
+			err = fmt.Errorf("the service answered %d keys with %d items", len(keys), len(answer.Items))
+		}
+		return answer.Items, err
 	}
 	w.notCached = func(ctx context.Context, key string) *admin.NotCached {
 		var e admin.Explanation
-		_, _ = api.call(ctx, request{method: http.MethodGet, path: client.Key(c.Namespace, key) + "/explain"}, &e) // without it, the report has the general reason
+		_, _ = api.call(ctx, request{method: http.MethodGet, path: client.Key(c.Namespace, key) + "/explain", query: c.query()}, &e) // without it, the report has the general reason
 		return e.NotCached
 	}
 	if _, err := w.readPatiently(ctx, nil); err != nil { // checks the namespace and the token before a long list is read
@@ -151,6 +160,13 @@ type warmer struct {
 	notCached func(ctx context.Context, key string) *admin.NotCached
 	progress  io.Writer
 	report    warmReport
+}
+
+func (w *warmer) warnOnce(warning string) {
+	if warning != "" && w.report.Warning == "" {
+		w.report.Warning = warning
+		_, _ = fmt.Fprintln(w.progress, "warning:", escapeControls(warning))
+	}
 }
 
 func (w *warmer) run(ctx context.Context, keys keyList, batchSize int) error {

@@ -9,6 +9,8 @@ import (
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/maintenance"
+	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/explain"
@@ -88,6 +90,9 @@ func (c *call) explain() *problem.Problem {
 	if own, ok := c.space.Space.(cache.Space); ok && !c.Hold(int(own.Policy().Limits.MaxValueBytes)) { // it reads the whole value
 		return nil
 	}
+	if refused := c.selectVariant(); refused != nil {
+		return refused
+	}
 	e, err := c.space.Space.Explain(c.Request.Context(), c.Key)
 	if err != nil {
 		return problem.Of(c.Request.Context(), err)
@@ -95,6 +100,15 @@ func (c *call) explain() *problem.Problem {
 	out := explained(c.client.NameOf(c.space.Name), c.keyAsAsked(), e)
 	addValidity(&out, e.Validity, c.client.KeyViewer())
 	return c.answer(c.addDetails(out, e))
+}
+
+func (c *call) selectVariant() *problem.Problem {
+	lines := c.query[request.HeaderParameter]
+	if lines == nil {
+		return nil
+	}
+	_, hasVariants := c.space.Space.(httpcache.URLs)
+	return c.SelectVariant(lines, hasVariants)
 }
 
 // Explain returns the JSON form of e for the HTTP API, which adds the entry's value and origin.

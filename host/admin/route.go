@@ -130,7 +130,7 @@ func (c *call) parseQuery() *problem.Problem {
 		return nil
 	}
 	for name, values := range query {
-		if !slices.Contains(c.op.params, name) || len(values) > 1 && !verify.NamesKeys(name) {
+		if !slices.Contains(c.op.params, name) || len(values) > 1 && name != request.HeaderParameter && !verify.NamesKeys(name) {
 			return problem.InvalidRequest("the query string has an unknown or repeated parameter")
 		}
 	}

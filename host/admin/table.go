@@ -128,7 +128,7 @@ func routes() map[place]methods {
 				"the log starts at `since`. `dropped` counts the invalidations that took effect without being logged."}),
 		aNamespace + "/deployments": look(operation{name: "admin-deployments", run: (*call).listDeployments, gives: deploy.Status{},
 			does: "Get a namespace's deployment history and the version on each instance."}),
-		aKey + "/explain": look(operation{name: "admin-explain", run: (*call).explain, gives: detailedExplanation{},
+		aKey + "/explain": look(operation{name: "admin-explain", params: []string{"header"}, run: (*call).explain, gives: detailedExplanation{},
 			does: "Show a key's state in memory and in Redis, its load time and deployment, its recent invalidations, and " +
 				"how a read would be served. Does not load the key or return its value. The command is `explain`."}),
 

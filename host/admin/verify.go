@@ -34,7 +34,10 @@ func (c *call) verify() *problem.Problem {
 	if err != nil {
 		return problem.InvalidRequest(err.Error())
 	}
-	var refused *problem.Problem
+	refused := c.selectVariant()
+	if refused != nil {
+		return refused
+	}
 	if keys := verify.NamedKeys(o); keys != nil {
 		refused = c.takeKeys(len(keys))
 	} else {

@@ -9,6 +9,8 @@ import (
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
+	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -28,12 +30,17 @@ func (c *call) batchGet() *problem.Problem {
 	if want, refused = c.awaitPosition(want); refused != nil {
 		return refused
 	}
+	if proxy := httpcache.Of(c.space); proxy != nil && len(keys) > 0 {
+		if warning := proxy.VariantWarning(c.Request.Context(), bytesOf(keys[:1])[0]); warning != "" {
+			c.setHeader("Cocache-Warning", warning)
+		}
+	}
 	return c.Repeat(func() *problem.Problem { return c.readBatch(keys, want) })
 }
 
 func (c *call) readBatch(keys []jsonform.Name, want cache.Want) *problem.Problem {
 	var found []cache.Item
-	if want != (cache.Want{}) {
+	if want != (cache.Want{}) || c.query.Has(request.HeaderParameter) { // the load of a batch has only keys
 		found = c.readEach(bytesOf(keys), want)
 	} else {
 		found = c.space.Reader.GetAll(c.ReadContext(), bytesOf(keys))

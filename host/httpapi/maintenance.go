@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	explainOperation = operation{name: "explain", reads: true, scopes: []tenant.Scope{tenant.Observe, tenant.Deploy},
+	explainOperation = operation{name: "explain", reads: true, params: variantParameters, scopes: []tenant.Scope{tenant.Observe, tenant.Deploy},
 		does: rows{condition.None: {(*call).explain, (*call).explain, (*call).explain, (*call).explain, (*call).explain, nil}}}
 	invalidateAllOperation = operation{name: "invalidate-all", kind: account.Invalidation, scopes: []tenant.Scope{tenant.Write, tenant.Deploy},
 		does: rows{condition.None: {(*call).invalidateEverything, (*call).invalidateEverything}}}

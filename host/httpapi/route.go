@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/verify"
@@ -75,6 +76,11 @@ func (c *call) Serve() *problem.Problem {
 			return unknownParameter(op.params)
 		}
 	}
+	if lines := c.query[request.HeaderParameter]; lines != nil {
+		if refused := c.SelectVariant(lines, httpcache.Of(c.space) != nil); refused != nil {
+			return refused
+		}
+	}
 	run, refused := c.choose(op)
 	if refused != nil {
 		return refused
@@ -116,7 +122,7 @@ func (c *call) parseQuery() *problem.Problem {
 		return problem.InvalidRequest("the query string is malformed; percent-encode % and ; in it")
 	}
 	for name, values := range query {
-		if len(values) > 1 && name != trialParameter && !verify.NamesKeys(name) {
+		if len(values) > 1 && name != trialParameter && name != request.HeaderParameter && !verify.NamesKeys(name) {
 			return problem.InvalidRequest("the query string repeats a parameter; send each parameter once")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/target"
+	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
@@ -43,6 +44,8 @@ func (o operation) scope(t *tenant.Token) tenant.Scope {
 	return tenant.Write
 }
 
+var variantParameters = []string{request.HeaderParameter}
+
 // table is the API: what each method does to each resource of each type.
 func table() map[target.Resource]map[string]operation {
 	var no handler
@@ -69,11 +72,11 @@ func table() map[target.Resource]map[string]operation {
 		target.Deployments:   deploymentOperations(),
 		target.Rollback:      rollbackOperations(),
 		target.Key: {
-			http.MethodGet: {name: "get", reads: true, does: rows{
+			http.MethodGet: {name: "get", reads: true, params: variantParameters, does: rows{
 				condition.None:    {get, get, get, get, no, get},
 				condition.IfMatch: {no, no, get, no, no, no},
 			}},
-			http.MethodHead: {name: "head", reads: true, does: rows{
+			http.MethodHead: {name: "head", reads: true, params: variantParameters, does: rows{
 				condition.None:    {get, get, get, get, no, no},
 				condition.IfMatch: {no, no, get, no, no, no},
 			}},
@@ -105,7 +108,7 @@ func table() map[target.Resource]map[string]operation {
 		target.BatchInvalidateTags:     {http.MethodPost: invalidateTagsOperation},
 		target.Prefix:                  {http.MethodDelete: invalidatePrefixOperation},
 		target.BatchInvalidatePrefixes: {http.MethodPost: invalidatePrefixesOperation},
-		target.BatchGet: {http.MethodPost: {name: "batch-get", batch: true, reads: true, does: rows{
+		target.BatchGet: {http.MethodPost: {name: "batch-get", batch: true, reads: true, params: variantParameters, does: rows{
 			condition.None: {getAll, getAll, getAll, getAll, no, getAll},
 		}}},
 		target.BatchPut: {http.MethodPost: {name: "batch-put", batch: true, does: rows{

@@ -37,6 +37,8 @@ type Caller struct {
 	IsVariant bool
 	// Request is set in a call of a fetch handler.
 	Request Request
+	// Variant has the headers by which a reader that has only a key names a variant. No loader gets such a Caller.
+	Variant map[string][]string
 
 	spelling *spelling // see WithSpelling
 }

@@ -23,7 +23,7 @@ const (
 	flagNoDefaultStale uint16 = 1 << 6  // it may be served stale only as it states; but see staleWindows
 	flagIdentified     uint16 = 1 << 8  // its selector covers all of identity.go, which that of release 0.3.0 does not
 	flagImmutable      uint16 = 1 << 10 // requests with credentials may use it
-	flagOneSpelling    uint16 = 1 << 11 // it is a marker for the spelling in its selector
+	flagOneVariant     uint16 = 1 << 11 // it is a marker only for the requests that have the digest in its selector
 	flagBare           uint16 = 1 << 12 // it wraps a handler's value or "not found"; see Unwrapped
 
 	// flagsOfAudience are those that let more requests use an entry.

@@ -43,6 +43,9 @@ type Fill struct {
 	wantsTrailers bool
 	isAlone       bool                    // see Alone
 	validation    *Validation             // see Alone
+	isForSlot     bool                    // see ForSlot
+	slotNames     []string                // see ForSlot
+	replacesAny   bool                    // see ReplaceAny
 	ofClient      bool                    // request is not a plain one
 	led           atomic.Bool             // a load has sent request
 	forwarded     atomic.Bool             // and has left nothing out
@@ -95,6 +98,15 @@ func Alone(f *Fill, v *Validation) {
 	f.validation = v
 }
 
+// ForSlot prepares a Fill for one of the Slots of an index.
+func ForSlot(f *Fill, index Entry) {
+	f.isForSlot = true
+	f.slotNames = allNames(index)
+}
+
+// ReplaceAny lets the load of a Fill replace an entry that is for other requests.
+func ReplaceAny(f *Fill) { f.replacesAny = true }
+
 // Led reports whether the reader has led a load.
 func (f *Fill) Led() bool { return f.led.Load() }
 
@@ -117,7 +129,7 @@ func InheritFill(background, reader context.Context) context.Context {
 		return background
 	}
 	return context.WithValue(background, fillKey{}, &Fill{Depend: f.Depend, key: f.key, request: f.request, method: f.method,
-		ofClient: f.ofClient, answered: true, finished: true})
+		isForSlot: f.isForSlot, slotNames: f.slotNames, ofClient: f.ofClient, answered: true, finished: true})
 }
 
 // HasLeader reports whether a load with this context forwards a client's request. See cache.Options.Forwards.
@@ -128,7 +140,7 @@ func HasLeader(ctx context.Context) bool {
 
 // fillOf returns the Fill of a load. Without one, it makes a plain GET that nobody waits for.
 func (l *Loader) fillOf(ctx context.Context, key string) (*Fill, error) {
-	if f, _ := ctx.Value(fillKey{}).(*Fill); f != nil && f.key == key {
+	if f, _ := ctx.Value(fillKey{}).(*Fill); f != nil && f.key == key && f.request.loader == l {
 		return f, nil
 	}
 	r, ok := l.PlainRequest(key)

@@ -5,6 +5,7 @@ package httploader
 import (
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -129,6 +130,22 @@ func withoutPublicCookies(h http.Header) http.Header {
 	return h
 }
 
+// balancerCookies are those by which load balancers and CDNs route or rate a client. No application reads them.
+var balancerCookies = Names{
+	"AWSALB*", "AWSELB*", "GCLB", "GCILB", "ARRAffinity*", "ApplicationGatewayAffinity*", "ASLBSA*", "BIGipServer*", "NSC_*", "DO-LB*",
+	"INGRESSCOOKIE", "SERVERID", "SRVNAME", "ROUTEID", "route", "heroku-session-affinity", "__cf_bm", "__cflb", "_cfuvid",
+}
+
+// withoutBalancerCookies is withoutPublicCookies for the response of a server. Its clients get its cookies, and may
+// need one of the application's, such as a form's token. Those therefore still keep it from being stored.
+func withoutBalancerCookies(h http.Header) http.Header {
+	isOfApplication := func(cookie string) bool { return !balancerCookies.Match(cookieName(cookie)) }
+	if h["Set-Cookie2"] != nil || slices.ContainsFunc(h["Set-Cookie"], isOfApplication) {
+		return h
+	}
+	return withoutPublicCookies(h)
+}
+
 // isPersonal is for the response of a script or a module. The readers who wait for one call have the same
 // request, so they share a failure even with no-store.
 func isPersonal(status int, h http.Header) bool {
@@ -155,7 +172,7 @@ func JudgeLoaded(status int, h http.Header, options *loader.Result) (flags uint1
 func unshareable(resp *Response, d directives, f freshness) Reason {
 	h, status := resp.Header, resp.StatusCode
 	contentType := strings.ToLower(h.Get("Content-Type"))
-	if reason := personal(h, d); reason != Cacheable {
+	if reason := personal(withoutBalancerCookies(h), d); reason != Cacheable {
 		return reason
 	}
 	switch {

@@ -69,11 +69,10 @@ func (r *Request) locationDigest(names []string, encrypted bool) (digest, bool) 
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		switch values := r.client.Header[name]; {
+		switch values := r.forwarded(name); {
 		case name == "Forwarded":
 			text = appendForwarded(text, values)
-		case name == "X-Forwarded-Proto" && len(values) == 1 && values[0] == "http":
-		case name == "X-Forwarded-Host" && len(values) == 1 && values[0] == r.host && r.host != "": // as Header would set it
+		case r.isImplied(name, values):
 		default:
 			text = appendField(text, name, values)
 		}
@@ -88,6 +87,12 @@ func (r *Request) locationDigest(names []string, encrypted bool) (digest, bool) 
 		return digest{}, false
 	}
 	return digestOf(text), true
+}
+
+// isImplied reports whether a forwarding header is what Header would set for a plain HTTP request.
+func (r *Request) isImplied(name string, values []string) bool {
+	isOwnHost := name == "X-Forwarded-Host" && r.host != ""
+	return len(values) == 1 && (name == "X-Forwarded-Proto" && values[0] == "http" || isOwnHost && values[0] == r.host)
 }
 
 // appendForwarded appends the parameters of a Forwarded header (RFC 7239), except plain addresses.

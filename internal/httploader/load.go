@@ -345,13 +345,13 @@ func (d *load) marker(resp *Response, reason Reason, ttl time.Duration) (loader.
 		ttl = min(ttl, errorPassTTL)
 	}
 	header := http.Header{reasonHeader: {reason.String()}, nonceHeader: {rand.Text()}}
-	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, nil)}
+	meta := httpvalue.Meta{Kind: httpvalue.Pass, Status: resp.StatusCode, Received: resp.received, Flags: d.request.label(header, d.request.audience, d.fill.slotNames)}
 	meta.Flags |= d.failureFlag(resp)
 	if d.handler != nil {
 		meta.Flags |= httpvalue.FlagOfHandler
 	}
-	if d.request.isRespelled() {
-		meta.Flags |= flagOneSpelling
+	if d.request.isRespelled() || d.fill.isForSlot { // other variants may have the same slot among theirs
+		meta.Flags |= flagOneVariant
 	}
 	value, err := httpvalue.Head(meta, header)
 	return loader.Result{Value: value, ContentType: httpvalue.ContentType, TTL: ttl, Tags: d.request.WithTags(nil),

@@ -9,8 +9,8 @@
 //   - A key's entry holds the response to whichever request came first, and records which requests it applies to.
 //   - A request with credentials fills no entry of other clients, unless its route shares public responses.
 //   - An entry whose key has a host is tagged with its path, so that the path invalidates all hosts.
-//   - Any other request uses a variant: a second key that depends on the first, so that
-//     invalidating a URL invalidates all its variants.
+//   - Any other request uses a slot: a second key that depends on the first, so that invalidating a URL
+//     invalidates all its variants. The first response then moves to a slot too, and leaves an index.
 //   - A load forwards the request of the client that leads it, and that client gets the response as it
 //     arrives. So do the waiters of a slow response. Storing is a copy on the side, which can be given up at any time.
 //   - A load's result goes to every waiter. A response that must not be shared is therefore never

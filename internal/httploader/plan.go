@@ -49,7 +49,7 @@ func (d *load) plan(resp *Response) storagePlan {
 	case isRedirect(resp.StatusCode) && d.request.target != d.request.normal, d.request.isEchoedIn(resp.Header):
 		return storagePlan{reason: ReasonOwnRequest}
 	case d.request.audience == unkeyed && p.meta.Flags&httpvalue.FlagPublic == 0:
-		return storagePlan{reason: ReasonCredentials, ttl: p.ttl} // variants for anonymous requests cannot outlive the marker
+		return storagePlan{reason: ReasonCredentials, ttl: p.ttl}
 	case resp.ContentLength > d.config.MaxValueBytes:
 		return storagePlan{reason: ReasonTooLarge}
 	case p.ttl >= time.Millisecond, stale.whileRevalidate > 0:

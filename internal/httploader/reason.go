@@ -96,7 +96,7 @@ func (e Entry) PassReason() Reason { return cmp.Or(e.Reason(), ReasonCredentials
 // Reason returns why even the requests that e is meant for go to the origin, or Cacheable.
 func (e Entry) Reason() Reason {
 	switch {
-	case e.Kind != httpvalue.Complete:
+	case e.Kind == httpvalue.Pass:
 		if i := slices.Index(reasonNames[:], e.Get(reasonHeader)); i > 0 {
 			return Reason(i)
 		}

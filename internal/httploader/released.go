@@ -37,6 +37,11 @@ func (l *Loader) NormalPrefix(prefix string) (string, bool) {
 	return "", false
 }
 
+// VariantKey returns the slot to try after the given number of mismatches, the last of them with e.
+func (r *Request) VariantKey(e Entry, mismatches int) string {
+	return r.slotAt(r.audience, slotNumber(r.varyDigest(e.selector().names), r.route.rules, mismatches-1), 0).Key
+}
+
 // KeyOf returns the key of another path and query on the same host, which may have another route.
 func (r *Request) KeyOf(target string) string {
 	return r.host + r.loader.routeOf(r.host, target).identify(target).normal

@@ -70,9 +70,7 @@ func DescribeVisit(r *Request, l *Loader, v *Visit) error {
 		if host := firstMember(v.Client.Header, "X-Forwarded-Host"); host != "" && v.Route.ServesHost(host) {
 			s.host = host
 		}
-		if scheme := strings.ToLower(firstMember(v.Client.Header, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
-			s.scheme = scheme + "://"
-		}
+		s.setForwardedScheme(v.Client.Header)
 	}
 	s.mayBeHTTPS = l.config.SchemeIsUnknown && v.Client.TLS == nil && !v.Trusted
 	s.host = NormalHost(s.host)
@@ -85,6 +83,12 @@ func DescribeVisit(r *Request, l *Loader, v *Visit) error {
 		return ErrInvalidKey
 	}
 	return nil
+}
+
+func (s *site) setForwardedScheme(h http.Header) {
+	if scheme := strings.ToLower(firstMember(h, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
+		s.scheme, s.mayBeHTTPS = scheme+"://", false
+	}
 }
 
 func firstMember(h http.Header, name string) string {

@@ -4,22 +4,15 @@ package httploader
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"net/http"
 	"net/textproto"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/net/httpfield"
 )
-
-// MaxVariants limits the variants of one URL, for anonymous requests and for each set of keyed credentials.
-// Requests whose unlisted headers select a variant have as many more.
-const MaxVariants = 256
 
 // maxVaryNames limits the headers in a response's Vary, because every hit compares them.
 const maxVaryNames = 64
@@ -47,24 +40,24 @@ const (
 	Usable   Verdict = iota // the response can be sent
 	Validate                // it can be sent once the origin has confirmed it for this request
 	Pass                    // the request must go to the origin
-	Mismatch                // the entry is for other requests; try VariantKey
+	Mismatch                // the entry is for other requests; try its Slots
 )
 
 // Judge returns what e means for the request.
 func (r *Request) Judge(e Entry) Verdict {
 	switch s := e.selector(); {
-	case e.Flags&flagOneSpelling != 0 && !r.hasDigest(s.digest, s.names):
+	case IsIndex(e), e.Flags&flagOneVariant != 0 && !r.hasDigest(s.digest, s.names):
 		return Mismatch
 	case e.Kind != httpvalue.Complete && (s.audience == r.audience && s.rules == r.route.rules || !MayFill(r)):
 		return Pass
 	case e.Kind != httpvalue.Complete:
 		return Mismatch
-	case r.audience == unkeyed && s.audience == anonymous && !r.route.sharesWithCredentials(e):
-		return Pass
-	case IsForOtherRequest(e, r):
+	case r.audience == unkeyed && s.audience == anonymous && !r.route.sharesWithCredentials(e) && (!MayFill(r) || r.hasDigest(s.digest, s.names)):
 		return Pass
 	case !r.fits(e, s):
 		return Mismatch
+	case IsForOtherRequest(e, r):
+		return Pass
 	case e.Flags&httpvalue.FlagValidate != 0:
 		return Validate
 	}
@@ -91,13 +84,14 @@ func (r *Route) sharesWithCredentials(e Entry) bool {
 
 // IsMarkerForCredentials reports whether e is a pass marker that requests without credentials look past.
 func (e Entry) IsMarkerForCredentials() bool {
-	return e.Kind != httpvalue.Complete && e.selector().audience != anonymous
+	return e.Kind == httpvalue.Pass && e.selector().audience != anonymous
 }
 
-// SelectedBy returns the request headers that must have the same values as in the request that filled e.
+// SelectedBy returns the request headers that must have the same values as in the request that filled e. For an
+// index, it returns those of all its variants.
 func (e Entry) SelectedBy() []string {
-	names := strings.Replace(e.selector().names, negotiation, "Accept,Accept-Language,Origin", 1)
-	if names == "" || e.Kind != httpvalue.Complete {
+	names := strings.Replace(strings.Join(allNames(e), ","), negotiation, "Accept,Accept-Language,Origin", 1)
+	if names == "" || e.Kind == httpvalue.Pass {
 		return nil
 	}
 	return asSet(strings.Split(names, ","))
@@ -110,26 +104,8 @@ func SelectingHeaders(e Entry, r *Request) []string {
 
 // HasGuessedLifetime reports whether the origin has stated none for e. Every header that is not known
 // to be harmless then selects a variant.
-func HasGuessedLifetime(e Entry) bool { return strings.Contains(e.selector().names, negotiation) }
-
-// FirstKey returns the key that a request reads first. If the Caller is not nil, the read's context must have it.
-func FirstKey(r *Request) (string, *caller.Caller) {
-	if r.site.names == nil {
-		return r.Key(), nil
-	}
-	who := caller.New(r.Key(), r.site.names, r.site.headers)
-	return who.EntryKey, who
-}
-
-// NextKey is FirstKey after the given number of mismatches, the last of them with e.
-func NextKey(r *Request, e Entry, mismatches int) (string, *caller.Caller) {
-	if r.site.host == "" {
-		return r.VariantKey(e, mismatches), nil
-	}
-	// A handler may serve thousands of hosts, and its namespace need not have tags, so it has no slots.
-	who := caller.New(r.Key(), append(slices.Clip(r.site.names), ":"+r.siteText()), r.site.headers)
-	who.IsVariant = true
-	return who.EntryKey, who
+func HasGuessedLifetime(e Entry) bool {
+	return slices.ContainsFunc(appendLists(make([]string, 0, maxLists), e), func(names string) bool { return strings.Contains(names, negotiation) })
 }
 
 // fits reports whether the origin would have given this request the response in e, whose selector is s.
@@ -147,26 +123,16 @@ func (r *Request) fits(e Entry, s selector) bool {
 	if !isEarlier && s.rules != r.route.rules {
 		return false
 	}
-	if s.audience == anonymous && httpvalue.MayBeForCredentials(e.Meta) && !r.route.SharePublic {
+	if r.distrustsAudience(e, s) {
 		return false
 	}
 	isShared := r.audience == unkeyed && s.audience == anonymous && r.route.sharesWithCredentials(e)
 	return (s.audience == r.audience || isShared) && r.hasDigest(s.digest, s.names)
 }
 
-// VariantKey returns the key to try after the given number of mismatches, the last of them with e.
-// Variants share a fixed number of slots, which limits them across all instances without a counter.
-func (r *Request) VariantKey(e Entry, mismatches int) string {
-	sum := sha256.Sum256(append([]byte(r.varyDigest(e.selector().names)+r.route.rules), byte(mismatches)))
-	slot := binary.BigEndian.Uint32(sum[:]) % MaxVariants
-	if HasGuessedLifetime(e) && r.unlisted() != nil { // such a header may be new in each request, and take every slot
-		slot += MaxVariants
-	}
-	audience := r.audience
-	if !MayFill(r) {
-		audience = anonymous
-	}
-	return r.Key() + " " + audience + "#" + strconv.Itoa(int(slot))
+// distrustsAudience reports whether e may be one user's response, although it is labeled for everybody.
+func (r *Request) distrustsAudience(e Entry, s selector) bool {
+	return s.audience == anonymous && httpvalue.MayBeForCredentials(e.Meta) && !r.route.SharePublic
 }
 
 // label records in h which requests an entry is for, and returns the flag that says so.

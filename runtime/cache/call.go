@@ -177,7 +177,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 		call := loaderCallOf(ctx)
 		call.load, call.ofBatch, outcomes[0].call = l, l.shared != nil, call
 		if text := l.spellingOf(l.ctx, l.key); text != "" {
-			l.dependOn(ctx, text, Forever)
+			l.dependOn(ctx, text)
 		}
 		if caller.IsEntryKey(l.key) {
 			outcomes[0].Result, err = l.loadForCaller(ctx, req)

@@ -3,8 +3,9 @@ package cache
 // This file has the entries that are loaded for one caller's headers (package internal/caller).
 //
 // Such an entry depends on the entry of its plain key (I23), so every way of invalidating that key
-// reaches it. A missing entry cannot show an invalidation, so the first load stores an anchor there.
-// An anchor has a write ID, but is obsolete for every reader. A read of the plain key replaces it.
+// reaches it. It retains that entry and ignores its renewals, so nothing else does (I47). A missing entry
+// cannot show an invalidation, so the first load stores an anchor there. An anchor has a write ID, but is
+// obsolete for every reader. A read of the plain key renews it with a value.
 //
 // Redis keeps a new anchor only for one load. Each fill that depends on it extends that, so a load
 // that stores nothing leaves nothing.
@@ -23,8 +24,8 @@ import (
 )
 
 const (
-	// callerTTLs is the longest life of a caller's entry in multiples of the namespace's TTL.
-	callerTTLs = 4
+	// anchorTTLs is the life of an anchor that L1 cannot retain, in multiples of the namespace's TTL.
+	anchorTTLs = 4
 	// maxAnchorTTL stands for forever, because a key without an expiry in its header has none in Redis.
 	maxAnchorTTL = 100 * 365 * 24 * time.Hour
 	// anchorAttempts limits the reads of a plain key whose lease another load holds.
@@ -64,51 +65,54 @@ func (l *load) loadForCaller(ctx context.Context, req loader.Request) (loader.Re
 	if who == nil {
 		return loader.Result{}, errReservedKey
 	}
-	l.dependOn(ctx, who.Key, l.maxCallerTTL())
+	l.dependOn(ctx, who.Key)
 	req.Key = who.Key
 	return l.source().Load(caller.With(ctx, who), req)
 }
 
-func (c *Cache) maxCallerTTL() time.Duration {
-	return min(callerTTLs*min(c.policy.TTL, maxAnchorTTL/callerTTLs), c.policy.MaxTTL)
-}
-
 // dependOn makes whatever entry the key has in L1 an input of the loader call. It must precede the load, so
 // that an invalidation during it is noticed. If there is no entry and none can be stored, the input guards only
-// this instance's copy. If that entry is an anchor, the result lives for at most maxTTL.
-func (l *load) dependOn(ctx context.Context, key string, maxTTL time.Duration) {
-	input, ttl, isAnchor := l.missingInput(key), Forever, false
+// this instance's copy.
+func (l *load) dependOn(ctx context.Context, key string) {
+	input, ttl := l.missingInput(key), Forever
 	if l.mayFill() {
-		input, ttl, isAnchor = l.anchorOf(ctx, key)
+		input, ttl = l.anchorOf(ctx, key)
 	}
-	if isAnchor {
+	if input.IgnoresRenewals {
 		l.anchors = append(l.anchors, input)
-		ttl = min(ttl, maxTTL)
+		ttl = Forever
 	}
 	loaderCallOf(ctx).inputs.Add(ttl, input.ID != "", input)
 }
+
+func isAnchor(e *entry.Entry) bool {
+	return slices.ContainsFunc(e.Validity.Witnesses.List(), func(w entry.Witness) bool { return w.Tag && w.Name == anchorTag })
+}
+
+// unretainedTTL is how long Redis keeps an anchor or an index on which no entry depends: for one load.
+func (c *Cache) unretainedTTL() time.Duration { return c.policy.Loads.Timeout + c.policy.LeaseTTL }
 
 func (c *Cache) missingInput(key string) entry.Witness {
 	return entry.Witness{Namespace: c.tiers.Self.Name, Name: key, Generation: c.rules.Generation}
 }
 
 // anchorOf returns a witness for the key's entry, and that entry's remaining life. The witness has no ID after a failure.
-func (c *Cache) anchorOf(ctx context.Context, key string) (input entry.Witness, ttl time.Duration, isAnchor bool) {
+func (c *Cache) anchorOf(ctx context.Context, key string) (input entry.Witness, ttl time.Duration) {
 	input = c.missingInput(key)
 	if c.pending.Find(key) != nil {
-		return input, Forever, false
+		return input, Forever
 	}
 	prefixes, err := c.tiers.CurrentPrefixes(ctx)
 	if err != nil {
-		return input, Forever, false
+		return input, Forever
 	}
 	input.Mark = c.markOf(prefixes, key)
-	id, ttl, isAnchor := c.readOrStoreAnchor(ctx, key, input.Mark)
+	id, ttl := c.readOrStoreAnchor(ctx, key, input.Mark)
 	if id == (entry.Token{}) {
-		return input, Forever, false
+		return input, Forever
 	}
-	input.ID = string(id[:])
-	return input, ttl, isAnchor
+	input.ID, input.IgnoresRenewals = string(id[:]), c.verifier.CanRetain()
+	return input, ttl
 }
 
 // retainAnchors precedes the fills of callers' entries. They are stored even if it fails.
@@ -127,32 +131,32 @@ func (c *Cache) retainAnchor(ctx context.Context, anchor entry.Witness, dependen
 }
 
 // readOrStoreAnchor returns the write ID of the key's entry and its remaining life, or zeros.
-func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Mark) (_ entry.Token, _ time.Duration, isAnchor bool) {
+func (c *Cache) readOrStoreAnchor(ctx context.Context, key string, mark entry.Mark) (entry.Token, time.Duration) {
 	ask := l1.Ask{Lease: true, LeaseTTL: c.policy.LeaseTTL, MaxValueBytes: c.policy.Limits.MaxValueBytes}
-	ask.Grace = c.rules.MaxGrace() // an expired value stays while it is being revalidated, or stands in for a failure
+	ask.Grace = c.rules.MaxGrace() // an expired value stays for its own readers
 	for attempt := 1; ; attempt++ {
 		reading, err := c.l1.Read(ctx, key, ask)
 		switch {
-		case err == nil && reading.Kind == l1.Hit:
-			isAnchor = slices.ContainsFunc(reading.Entry.Validity.Witnesses.List(), func(w entry.Witness) bool { return w.Tag && w.Name == anchorTag })
-			return reading.Entry.WriteID, reading.Left, isAnchor
+		case err == nil && (reading.Kind == l1.Hit || reading.Kind == l1.Expired):
+			if reading.Granted() {
+				c.logRelease(c.l1.Release(context.WithoutCancel(ctx), key, reading.Token))
+			}
+			return reading.Entry.WriteID, reading.Left
 		case err == nil && reading.Granted():
-			id, ttl := c.storeAnchor(context.WithoutCancel(ctx), key, reading.Token, mark)
-			return id, ttl, true
+			return c.storeAnchor(context.WithoutCancel(ctx), key, reading.Token, mark)
 		case err != nil, reading.Kind != l1.Held, attempt == anchorAttempts:
-			return entry.Token{}, 0, false
+			return entry.Token{}, 0
 		}
 		if !wait.Sleep(ctx, c.policy.LeasePoll.Min) {
-			return entry.Token{}, 0, false
+			return entry.Token{}, 0
 		}
 	}
 }
 
 func (c *Cache) storeAnchor(ctx context.Context, key string, lease entry.Token, mark entry.Mark) (entry.Token, time.Duration) {
-	anchor := l1.Fill{State: entry.Negative, TTL: c.maxCallerTTL(), Renews: mark == ""}
+	anchor := l1.Fill{State: entry.Negative, TTL: anchorTTLs * min(c.policy.TTL, maxAnchorTTL/anchorTTLs), Renews: mark == ""}
 	if c.verifier.CanRetain() { // it lasts while entries depend on it, so it cuts none of them short
-		anchor.TTL = maxAnchorTTL
-		anchor.Unretained = c.policy.Loads.Timeout + c.policy.LeaseTTL
+		anchor.TTL, anchor.Unretained = maxAnchorTTL, c.unretainedTTL()
 	}
 	never := entry.Witness{Tag: true, Namespace: c.tiers.Self.Name, Name: anchorTag, ID: noID}
 	anchor.Body.Validity = entry.Validity{Tracked: true, Generation: c.rules.Generation, Mark: mark, Witnesses: entry.EncodeWitnesses([]entry.Witness{never})}

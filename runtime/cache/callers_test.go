@@ -150,6 +150,33 @@ func TestAnchorLastsAsLongAsItsEntries(t *testing.T) {
 	}
 }
 
+func TestCallersEntryOutlastsTheValuesOfItsPlainKey(t *testing.T) {
+	for _, first := range []string{"the caller", "the plain key"} {
+		t.Run(first, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				options := func(o *cache.Options) {
+					in := o.L1.(*stage).VersionedL1.(*l1.Namespace) // a stage cannot retain
+					w.forCallers(o)
+					o.L1, o.Policy.TTL = in, 10*time.Minute
+				}
+				a := w.instance(options)
+				w.source.set("k", "row")
+				if first == "the plain key" {
+					a.expectFrom(t, "k", "row for ", cache.FromLoader)
+				}
+				time.Sleep(8 * time.Minute)
+				a.expectFor(t, "ada", "row", cache.FromLoader)
+				time.Sleep(4 * time.Minute)
+				a.expectFrom(t, "k", "row for ", cache.FromLoader)
+				w.instance(options).expectFor(t, "ada", "row", cache.FromL1)
+
+				succeed(t, a.Invalidate(ctx, "k"))
+				a.expectFor(t, "ada", "row", cache.FromLoader)
+			})
+		})
+	}
+}
+
 func TestCallersAreNotBatched(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance(lifting, w.forCallers)

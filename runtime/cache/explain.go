@@ -12,7 +12,7 @@ import (
 // Explain looks at a key in every tier. It loads nothing, takes no lease, and leaves no
 // trace. The error is an *InvalidError; a Redis that is away is part of the answer.
 func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, error) {
-	if err := c.checkKey(key); err != nil {
+	if err := c.checkKey(c.plainKey(ctx, key)); err != nil {
 		return explain.Explanation{}, err
 	}
 	r := read{Cache: c, key: key, stamp: c.stamps.Note(key), sent: c.l2.Now()}

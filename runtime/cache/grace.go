@@ -39,6 +39,10 @@ func (l *load) routeExpired(expired *l1.Reading) {
 	l.grace.unusable = !l.mayServe(&expired.Entry, expired.ExpiredFor)
 	l.grace.refused = l.grace.unusable || !l.acceptsExpired(Lookup{StaleFor: expired.ExpiredFor})
 	switch {
+	case l.examines:
+		found := lookupOf(expired)
+		found.Source, found.Grace = FromStale, GraceRevalidating
+		l.finish(found, nil)
 	case expired.Granted():
 		l.counts.leases.Granted.Add(1)
 		l.endWait(&l.counts.leases.TakenOver)

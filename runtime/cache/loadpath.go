@@ -16,7 +16,7 @@ package cache
 // Optional steps have their own files: witness.go (tags and dependencies), grace.go
 // (expired values), prefixes.go (invalidated prefixes), protect.go (backoff and circuit breaker), turns.go (batches that
 // wait for slots), previous.go (revalidation by the loader), callers.go (entries for one caller), lag.go (max-lag),
-// audience.go (responses for some readers), alone.go (loads for one reader)
+// audience.go (responses for some readers), alone.go (loads for one reader), split.go (keys with several values)
 // and replaced.go (loaders that have a successor).
 // l2renewal.go repeats step 3 in the background, for L2 entries that are in use.
 
@@ -305,7 +305,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 	default:
 		ask.Lease = first.source() != nil && !first.leaseDenied
 	}
-	if ask.Lease {
+	if ask.Lease || first.examines {
 		ask.Grace = c.rules.MaxGrace()
 	}
 	replies := make([]l1.Outcome, 1)
@@ -344,6 +344,7 @@ func (l *load) route(reading l1.Reading, err error) {
 			l.declineRefresh(reading.Token)
 		}
 		l.readFailed(err)
+	case l.spare(kind, &reading):
 	case l.mode == modeRefresh:
 		l.routeRefresh(kind, &reading)
 	case kind == l1.Hit && l.mode != modeReload:

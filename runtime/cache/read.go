@@ -28,6 +28,9 @@ type Want struct {
 	Anew bool
 	// Held takes only what a tier holds: nothing is loaded. With Anew, nothing will do.
 	Held bool
+	// Expired makes Held also return a value that has expired, with a Grace, even if it must no longer be
+	// served. Such a read only examines the key, and is no input of a loader.
+	Expired bool
 }
 
 func (w Want) takesCopy(found *Lookup) bool {
@@ -92,7 +95,7 @@ func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want,
 		if !inLoader {
 			c.keyStats.Read(key)
 		}
-		items[0] = c.peek(ctx, key, w.MaxAge != 0)
+		items[0] = c.peek(ctx, key, w)
 		return
 	}
 	reads := []read{{Cache: c, key: key, callerLoader: own, maxStale: w.MaxStale, latest: w.MaxAge != 0 || w.Anew}}
@@ -108,12 +111,13 @@ func (c *Cache) fetchOne(ctx context.Context, inLoader bool, key string, w Want,
 }
 
 // peek reads L1 without a flight, so that it never waits for a load.
-func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
+func (c *Cache) peek(ctx context.Context, key string, w Want) Item {
+	latest := w.MaxAge != 0
 	if err := c.checkKey(c.plainKey(ctx, key)); err != nil {
 		return Item{Err: err}
 	}
 	c.tiers.Subscribe(ctx)
-	reads := []read{{Cache: c, key: key, mode: modePeek, seat: flight.Seat{Leads: true}}}
+	reads := []read{{Cache: c, key: key, mode: modePeek, examines: w.Expired, seat: flight.Seat{Leads: true}}}
 	reads[0].syncErr = c.syncPrefixes(ctx, latest, loaderCallOf(ctx))
 	c.sendFastReads(ctx, reads)
 	var item Item
@@ -122,7 +126,9 @@ func (c *Cache) peek(ctx context.Context, key string, latest bool) Item {
 		c.run(ctx, []*load{l}, unlimited)
 		reads[0], item = l.read, l.Item
 	}
-	reads[0].recordInput(loaderCallOf(ctx), &item)
+	if !w.Expired {
+		reads[0].recordInput(loaderCallOf(ctx), &item)
+	}
 	if !latest && loaderCallOf(ctx) == nil { // the others only inspect the entry
 		reads[0].refreshIfDue(ctx)
 	}

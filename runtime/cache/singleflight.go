@@ -82,6 +82,9 @@ func (r *read) accepts(res result) bool {
 	if res.Err == errDeferred {
 		return r.batch // a single read does not wait for the turn of another caller's batch
 	}
+	if isSpared(res.Err) {
+		return false // the value may be this caller's
+	}
 	if invalid, ok := errors.AsType[*InvalidError](res.Err); ok && invalid.What == "batch" {
 		return false // the value did not fit in the leader's batch
 	}

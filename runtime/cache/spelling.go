@@ -25,7 +25,7 @@ func (c *Cache) anchorSpelling(ctx context.Context, put *l1.KeyFill) {
 	if text == "" {
 		return
 	}
-	input, _, _ := c.anchorOf(ctx, text)
+	input, _ := c.anchorOf(ctx, text)
 	if input.ID == "" {
 		input.ID = noID
 	}

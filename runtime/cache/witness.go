@@ -45,6 +45,7 @@ const maxReclaims = 4
 
 // routeObsolete treats an obsolete entry as a miss.
 func (l *load) routeObsolete(obsolete *l1.Reading) {
+	obsolete.Renewed = obsolete.Renewed || isAnchor(&obsolete.Entry) // its dependents outlive it (I47)
 	switch {
 	case l.mode == modePeek:
 		l.finish(Lookup{Kind: Unpopulated}, nil)
@@ -126,7 +127,7 @@ func (c *Cache) takeBookmark(ctx context.Context, loads []*load) {
 }
 
 // mayFill reports whether the load has a token, or may still get one.
-func (l *load) mayFill() bool { return l.leased || l.marker != "" }
+func (l *load) mayFill() bool { return l.marker != "" || l.leased }
 
 // tracksInputs reports whether the result for a key depends on what its load reads. A caller's entry
 // always does, because it depends on its plain key, and so does a key that was spelled in another way.
@@ -142,7 +143,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	if call != nil && r.basis.replacedLoader { // also without tags (I40)
 		call.readReplaced.Store(true)
 	}
-	if call == nil || call.inputs == nil || item.Err == errDeferred || r.policy.Type == policy.SetStore || r.refused {
+	if call == nil || call.inputs == nil || item.Err == errDeferred || isSpared(item.Err) || r.policy.Type == policy.SetStore || r.refused {
 		return
 	}
 	if !call.cache.tiers.Registry.Has(r.tiers.Self) {

@@ -92,18 +92,21 @@ type Witness struct {
 	Generation uint64
 	// Mark is that of the key's entry.
 	Mark Mark
+	// IgnoresRenewals says that only an invalidation or a write of the key ends the witness.
+	IgnoresRenewals bool
 }
 
 // Witnesses is an encoded list. Each item is a kind ('T' for a tag, 'K' for a key) and
 // then the namespace, name and ID, each after its length as an unsigned varint. Kind 'G'
-// is a key whose generation follows, as another varint.
+// is a key whose generation follows, as another varint. A key that ignores renewals is listed
+// twice in a row, which earlier releases take for one ordinary dependency.
 type Witnesses string
 
 // EncodeWitnesses encodes a list.
 func EncodeWitnesses(list []Witness) Witnesses {
 	var b []byte
 	for _, w := range list {
-		kind := byte('K')
+		start, kind := len(b), byte('K')
 		if w.Tag {
 			kind = 'T'
 		} else if w.Generation > 0 {
@@ -117,13 +120,22 @@ func EncodeWitnesses(list []Witness) Witnesses {
 			b = binary.AppendUvarint(b, w.Generation)
 		}
 		b = append(b, w.Mark...)
+		if w.IgnoresRenewals {
+			b = append(b, b[start:]...)
+		}
 	}
 	return Witnesses(b)
 }
 
 // List decodes the witnesses. They share memory with ws.
 func (ws Witnesses) List() (list []Witness) {
-	ws.each(func(w Witness) { list = append(list, w) })
+	ws.each(func(w Witness) {
+		if last := len(list) - 1; last >= 0 && !w.Tag && list[last] == w {
+			list[last].IgnoresRenewals = true
+		} else {
+			list = append(list, w)
+		}
+	})
 	return list
 }
 

@@ -10,6 +10,7 @@ import (
 var someWitnesses = []Witness{
 	{Namespace: "deployed", Name: "k", ID: "id", Generation: 1 << 63},
 	{Tag: true, Namespace: "users", Name: "org:7", ID: strings.Repeat("i", 24)},
+	{Namespace: "pages", Name: "/a", ID: "id", IgnoresRenewals: true},
 	{Namespace: "flags", Name: strings.Repeat("k", 300)},
 }
 

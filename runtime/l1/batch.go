@@ -78,7 +78,11 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 			errs[i] = err
 			continue
 		}
-		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, ttl(p.Fill.TTL), e.tail, ttl(p.Fill.Keep()), flag(p.Fill.Dated)), i, len(e.tail), send)
+		left := ttl(p.Fill.TTL)
+		if p.Fill.ExpiredFor > 0 {
+			left = "-" + milliseconds(max(p.Fill.ExpiredFor, 2*time.Millisecond)) // -1 would mean forever
+		}
+		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, left, e.tail, ttl(p.Fill.Keep()), flag(p.Fill.Dated)), i, len(e.tail), send)
 	}
 	t.Flush(send)
 	for i, p := range puts {

@@ -109,6 +109,8 @@ type Fill struct {
 	Unretained time.Duration
 	// Dated makes the entry record the time of its write, from which readers can tell its exact lifetime.
 	Dated bool
+	// ExpiredFor, if positive, makes a put store a value that expired that long ago. TTL must then be 0.
+	ExpiredFor time.Duration
 }
 
 // Keep returns how long the entry stays in Redis.

@@ -67,7 +67,7 @@ func (n *Namespace) checkKeys(ctx context.Context, witnesses []entry.Witness, in
 			id, err = r.Text(0), r.Err()
 		}
 		switch {
-		case err != nil, id == want:
+		case err != nil, id == want, witnesses[indexes[0]].IgnoresRenewals && sameLineage(id, want):
 		case sameLineage(id, want):
 			err = ErrWitnessRenewed
 		default:

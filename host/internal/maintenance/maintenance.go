@@ -48,7 +48,12 @@ type Entry struct {
 
 // Entry reads a key from Redis without side effects. It returns the zero Entry if there is none.
 func (n *Namespace) Entry(ctx context.Context, key string) (found Entry, err error) {
-	held, err := n.L1.Inspect(ctx, httpvalue.StoredKey(n.Space, key), n.Space.Policy().Limits.MaxValueBytes)
+	if urls, ok := n.Space.(interface {
+		ExplainedKey(ctx context.Context, url string) string
+	}); ok {
+		key = urls.ExplainedKey(ctx, key)
+	}
+	held, err := n.L1.Inspect(ctx, key, n.Space.Policy().Limits.MaxValueBytes)
 	if err != nil || held.Kind != l1.Hit && held.Kind != l1.Miss {
 		return found, err
 	}

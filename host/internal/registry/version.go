@@ -191,6 +191,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	}
 	if origin != nil {
 		httpcache.Attach(&v.api, cache.Of(space), origin, o, &e.passes)
+		httpcache.Of(&v.api).ExpectsHTTPS = likelyScheme(&r.View().Config.Listen.Proxy) == "https"
 	} else if v.config.MayHaveHandler() {
 		script := httpcache.AnySpelling{Cache: cache.Of(space)}
 		v.api.Invalidator, v.api.Prefixes = script, script

@@ -13,8 +13,8 @@ import (
 
 const maxNamed = 100
 
-// Parameters are the query parameters that ParseOptions reads.
-var Parameters = []string{"sample", "rate", "settle", "repair", "key", "key-b64"}
+// Parameters are the query parameters that ParseOptions reads, and the one that names a variant.
+var Parameters = []string{"sample", "rate", "settle", "repair", "key", "key-b64", "header"}
 
 // NamesKeys reports whether a parameter names a key. Those may be repeated.
 func NamesKeys(parameter string) bool { return parameter == "key" || parameter == "key-b64" }

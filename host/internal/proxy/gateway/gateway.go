@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
@@ -62,6 +63,8 @@ type gateway struct {
 	listener  request.Listener
 	guard     browser.Guard
 	wrongHost notice.Notice
+
+	warnedOfProxy atomic.Bool // see warnOfUntrustedProxy
 }
 
 // New returns a handler that is safe for concurrent use.

@@ -29,6 +29,7 @@ func (x *exchange) Serve() *problem.Problem {
 	if x.route.CORS.Enabled() && isPreflight(x.Request) {
 		return x.servePreflight()
 	}
+	x.warnOfUntrustedProxy()
 	dropUpgradeOffers(x.Request.Header)
 	if refused := x.acquire(); refused != nil {
 		return refused

@@ -18,8 +18,8 @@ import (
 func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
 	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
-	if m.isVariant && (m.found.Source == cache.FromLoader || m.verdict == httploader.Mismatch) {
-		x.noteVariant(m.entry)
+	if m.found.Source != cache.FromL2 && x.request.IsAnonymous() {
+		x.passes.visitors.add(flagsOf(&x.request))
 	}
 	if x.awaitedRoom && (m.verdict != httploader.Usable || m.isAnswered()) && !x.isHandler {
 		x.w.Holder().Drop() // the entry has gone meanwhile
@@ -106,7 +106,7 @@ func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *
 	if x.isHandler {
 		unwrap(&m.found, m.entry)
 		cache.CountReadAs(x.cache, &m.found, nil, x.revise)
-		return x.w.WriteValue(m.key, m.found, status)
+		return x.w.WriteValue(m.Key, m.found, status)
 	}
 	if m.isOwnLoad() {
 		x.countUnlisted(m.entry)
@@ -124,5 +124,5 @@ func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.
 func (x *exchange) serveEntry(m *match, status string) {
 	h := x.w.Header()
 	h["Cache-Status"] = append(h["Cache-Status"], status)
-	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.key, Found: m.found, Allow: httploader.Sendable})
+	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.Key, Found: m.found, Allow: httploader.Sendable})
 }

@@ -33,7 +33,7 @@ func (x *exchange) hold(m *match, claim buffers.Claim) bool {
 	if len(respond.Content(&m.found)) <= buffers.Uncounted || x.r.Method == http.MethodHead {
 		return true
 	}
-	if !respond.Hold(x.w.Holder(), m.key, &m.found, claim) {
+	if !respond.Hold(x.w.Holder(), m.Key, &m.found, claim) {
 		return false
 	}
 	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)

@@ -132,10 +132,15 @@ func (p *routeCounts) add(names []string) {
 	}
 	p.all /= 2
 	p.withNames /= 2
-	for name := range p.byName {
-		p.byName[name] /= 2
+	halve(p.byName)
+}
+
+// halve lets counts follow the traffic, and frees the room of rare names.
+func halve(counts map[string]int) {
+	for name := range counts {
+		counts[name] /= 2
 	}
-	maps.DeleteFunc(p.byName, func(_ string, count int) bool { return count == 0 })
+	maps.DeleteFunc(counts, func(_ string, count int) bool { return count == 0 })
 }
 
 // causes returns the most frequent names, or "" unless most reads have had any.

@@ -120,11 +120,16 @@ func (v *headerValues) add(names []string, h http.Header) (name string) {
 	return name
 }
 
-// noteVariant is called for a request that has found no variant.
-func (x *exchange) noteVariant(e httploader.Entry) {
-	names := httploader.SelectingHeaders(e, &x.request)
-	if httploader.HasGuessedLifetime(e) {
-		names = append(names, httploader.UnlistedHeaders(&x.request)...)
+// noteVariant is called for a request that has found no variant in an index, and reports whether to store one. It is
+// not stored for a new value of an unlisted header that has had many, because that is likely a request's ID.
+func (x *exchange) noteVariant(index httploader.Entry) bool {
+	var unlisted []string
+	if httploader.HasGuessedLifetime(index) {
+		unlisted = httploader.UnlistedHeaders(&x.request)
 	}
-	x.manyVariants = x.values.add(names, x.r.Header)
+	x.manyVariants = x.values.add(append(httploader.SelectingHeaders(index, &x.request), unlisted...), x.r.Header)
+	if !slices.Contains(unlisted, x.manyVariants) {
+		return true
+	}
+	return x.recentUse().noteRequest(x.manyVariants + ":" + x.r.Header.Get(x.manyVariants))
 }

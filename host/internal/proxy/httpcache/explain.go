@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/explain"
@@ -14,7 +15,7 @@ const hostNeeded = "this key has no host, but a route with pass-host (--pass-hos
 
 // Explain accepts any spelling of a URL.
 func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, error) {
-	r, ok := u.loader.PlainRequest(url)
+	r, ok := httploader.RequestFor(ctx, u.loader, url)
 	if !ok {
 		return u.explainInvalid(ctx, url)
 	}
@@ -22,14 +23,65 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if err != nil {
 		return e, err
 	}
-	if entry := entryIn(e); r.IsAnonymous() && entry.IsMarkerForCredentials() {
-		e = u.explainPast(ctx, e, r.VariantKey(entry, 1))
+	switch entry := entryIn(e); {
+	case r.IsAnonymous() && entry.IsMarkerForCredentials():
+		e = explainPast(e, u.explainSlot(ctx, &r, e))
+	case usesSlot(ctx, &r, entry):
+		e = u.explainSlot(ctx, &r, e).Explanation
 	}
 	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.unlisted.explanation(unlistedMisses)
+	if warning := u.proxy.VariantWarning(ctx, url); warning != "" {
+		e.Why += "\n" + warning
+	}
 	if u.loader.OnAllHosts(url) {
 		e.Why = hostNeeded + e.Why
 	}
 	return e, nil
+}
+
+// usesSlot reports whether explain looks past the entry in the URL's key. Without headers, it describes
+// a URL's only variant, whomever that is for.
+func usesSlot(ctx context.Context, r *httploader.Request, e httploader.Entry) bool {
+	return httploader.IsIndex(e) || httploader.NamesVariant(ctx) && e.Flags != 0 && r.Judge(e) == httploader.Mismatch
+}
+
+type explainedSlot struct {
+	explain.Explanation
+	key string
+}
+
+// explainSlot explains the slot that has the variant of r, or else a free one. If there
+// is neither, it returns ofURL.
+func (u URLs) explainSlot(ctx context.Context, r *httploader.Request, ofURL explain.Explanation) explainedSlot {
+	var free []explainedSlot
+	for slot := range httploader.Slots(r, entryIn(ofURL)) {
+		e, err := u.Cache.Explain(caller.With(ctx, slot.Caller), slot.Key)
+		switch {
+		case err != nil: // its key is too long
+		case e.ResponseHead == "":
+			e.Why += "; the URL has other variants"
+			free = append(free, explainedSlot{e, slot.Key})
+		case r.Judge(entryIn(e)) != httploader.Mismatch:
+			return explainedSlot{e, slot.Key}
+		}
+	}
+	if len(free) > 0 {
+		return free[0]
+	}
+	ofURL.Next = explain.Next{Where: "origin", Why: "the URL has no room for the variant of this request"}
+	return explainedSlot{ofURL, r.Key()}
+}
+
+// ExplainedKey returns the key of the entry that Explain describes.
+func (u URLs) ExplainedKey(ctx context.Context, url string) string {
+	r, ok := httploader.RequestFor(ctx, u.loader, url)
+	if !ok {
+		return url
+	}
+	if e, err := u.Cache.Explain(ctx, r.Key()); err == nil && usesSlot(ctx, &r, entryIn(e)) {
+		return u.explainSlot(ctx, &r, e).key
+	}
+	return r.Key()
 }
 
 // describeVariant returns further clauses about the requests that an entry is for, or "".
@@ -64,12 +116,8 @@ func alternatives(names []string) string {
 }
 
 // explainPast takes the next read from the variant, which requests without credentials use instead of the marker.
-func (u URLs) explainPast(ctx context.Context, marker explain.Explanation, variantKey string) explain.Explanation {
-	variant, err := u.Cache.Explain(ctx, variantKey)
-	if err != nil { // its key is too long, so those requests are not cached either
-		return marker
-	}
-	if entryIn(variant).Reason() != httploader.Cacheable {
+func explainPast(marker explain.Explanation, variant explainedSlot) explain.Explanation {
+	if entryIn(variant.Explanation).Reason() != httploader.Cacheable {
 		marker.ResponseHead = variant.ResponseHead
 	}
 	marker.Next = explain.Next{Where: variant.Where, Why: "a request without credentials skips the pass marker and uses a key of its own; " + variant.Why}

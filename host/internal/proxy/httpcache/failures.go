@@ -26,19 +26,27 @@ func (p *Proxy) afterOwnFailure(ctx context.Context, r *httploader.Request, want
 	case !httploader.HasStandIn(r):
 		return httploader.ErrOutdated
 	case isOwn:
-		fill, ctx := p.newFill(context.WithoutCancel(ctx), httploader.Plain(r), m)
-		p.readInBackground(ctx, fill, m.key, want)
+		fill, ctx := p.newStandInFill(context.WithoutCancel(ctx), r, m)
+		p.readInBackground(ctx, fill, m.Key, want)
 		return failure
 	}
 	for range maxPlainReads {
-		fill, ctx := p.newFill(ctx, httploader.Plain(r), m)
-		if found, err := p.readPlainFill(ctx, fill, m.key, want); !caller.IsOwnFailure(err) {
+		fill, ctx := p.newStandInFill(ctx, r, m)
+		if found, err := p.readPlainFill(ctx, fill, m.Key, want); !caller.IsOwnFailure(err) {
 			m.found = found
 			m.found.Joined = true // it is not the response to this request
 			return err
 		}
 	}
 	return httploader.ErrOutdated
+}
+
+// newStandInFill returns the Fill of the plain request that follows r. The entry that it may replace is that of r,
+// which could not be served in place of the failure.
+func (p *Proxy) newStandInFill(ctx context.Context, r *httploader.Request, m *match) (*httploader.Fill, context.Context) {
+	fill, ctx := p.newFill(ctx, httploader.Plain(r), m)
+	httploader.ReplaceAny(fill)
+	return fill, ctx
 }
 
 // checkOrigin tells the circuit breaker about a failure that a stale response has hidden. The key's own

@@ -43,7 +43,7 @@ func (x *exchange) serveOwnValue(ctx context.Context, want cache.Want, m *match,
 	}
 	failed := x.countPass(ctx, own.Reason, nil, func() error {
 		x.relayed = &relayed{status: own.StatusCode}
-		refused = x.w.WriteValue(m.key, m.found, cacheStatus(fwd, own.StatusCode, own.Reason))
+		refused = x.w.WriteValue(m.Key, m.found, cacheStatus(fwd, own.StatusCode, own.Reason))
 		return nil
 	})
 	return cmp.Or(refused, failed)
@@ -67,20 +67,25 @@ func unwrap(found *cache.Lookup, e httploader.Entry) {
 	}
 }
 
-// Verified is the namespace of a fetch handler for verify. It compares an entry with the response for the same host.
+// Verified is the namespace of a fetch handler for verify. It compares the only response for a URL with that for the
+// same host. Of several, it takes the one that a reader with the key gets.
 type Verified struct{ *Proxy }
 
 // Read implements verify.Cache.
 func (v Verified) Read(ctx context.Context, key string, want cache.Want) (cache.Lookup, error) {
-	found, _, err := v.readAnyHost(ctx, key, want)
+	found, r, err := v.readAnyHost(ctx, key, want)
+	if r == nil && err == nil {
+		return v.Proxy.Read(ctx, key, want)
+	}
 	return found, err
 }
 
+// readAnyHost returns no request unless the URL's key has a response for one that verify may choose.
 func (v Verified) readAnyHost(ctx context.Context, key string, want cache.Want) (cache.Lookup, *httploader.Request, error) {
 	found, err := v.cache.Read(ctx, key, want)
 	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
 	r, ok := httploader.RequestLike(v.loader, key, entry)
-	if !ok {
+	if !ok || httploader.NamesVariant(ctx) {
 		return cache.Lookup{Kind: cache.Unpopulated}, nil, err
 	}
 	unwrap(&found, entry)
@@ -89,15 +94,10 @@ func (v Verified) readAnyHost(ctx context.Context, key string, want cache.Want) 
 
 // LoadUncached implements verify.Cache.
 func (v Verified) LoadUncached(ctx context.Context, key string) (cache.Lookup, error) {
-	if _, r, _ := v.readAnyHost(ctx, key, cache.Want{Held: true}); r != nil { // otherwise verify finds that the entry has gone
-		var fill *httploader.Fill
-		fill, ctx = httploader.NewFill(ctx, r, key)
-		defer fill.Finish()
+	if _, r, _ := v.readAnyHost(ctx, key, cache.Want{Held: true}); r != nil {
+		return v.loadUncached(ctx, r, key)
 	}
-	found, err := v.cache.LoadUncached(ctx, key)
-	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
-	unwrap(&found, entry)
-	return found, err
+	return v.Proxy.LoadUncached(ctx, key)
 }
 
 // AnySpelling is the cache of a script that has a load function, or is not yet open. Another instance may run a

@@ -3,6 +3,7 @@ package httpcache
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/host/internal/proxy/respond"
@@ -13,22 +14,19 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 )
 
-// maxMismatches is how many entries a request tries, the URL's own included, before it goes to the
-// origin without being cached.
-const maxMismatches = 5
-
 // match is the outcome of a lookup.
 type match struct {
 	client   *exchange // nil for a reader that has only a key
 	receiver *receiver // of the last read that could wait for a load
 
-	key     string
-	who     *caller.Caller // that the read of key needs; may be nil
-	found   cache.Lookup
-	entry   httploader.Entry
-	verdict httploader.Verdict
-	// isVariant reports that key is not the first that the request has read.
-	isVariant bool
+	httploader.Slot // of the last read; its Key may be the URL's
+	found           cache.Lookup
+	entry           httploader.Entry
+	verdict         httploader.Verdict
+	// isVariant reports that the request uses the slots of index, which is the entry in the URL's key.
+	isVariant        bool
+	index            httploader.Entry
+	hasIndexInMemory bool
 	// readOnly reports that the request may not fill, so that nothing is loaded for it.
 	readOnly bool
 	// forwarded is Fill.Forwarded of the last read.
@@ -61,7 +59,7 @@ func (p *Proxy) loadsAlone(m *match) bool {
 
 // next returns the match for readAlone.
 func (m *match) next() match {
-	next := match{client: m.client, key: m.key, who: m.who, isVariant: m.isVariant, alone: true}
+	next := match{client: m.client, Slot: m.Slot, isVariant: m.isVariant, index: m.index, alone: true}
 	if m.foundMarker() {
 		next.marker = m.found.Value
 	}
@@ -78,13 +76,16 @@ func validationOf(found cache.Lookup) *httploader.Validation {
 	}}
 }
 
-// readAlone loads m.key for this request alone. Unless that fails, m has a private response or a usable one.
+// readAlone loads m.Key for this request alone. Unless that fails, m has a private response or a usable one.
 func (p *Proxy) readAlone(ctx context.Context, r *httploader.Request, m *match) error {
 	err := p.read(ctx, r, cache.Want{}, m)
 	if httploader.HasFailedForOther(r, err) { // the key backs off after that
-		m.key, m.who = httploader.NextKey(r, m.entry, 1)
-		m.marker = ""
+		slots := slices.Collect(httploader.Slots(r, m.index))
+		m.Slot, m.marker = slots[len(slots)-1], ""
 		err = p.read(ctx, r, cache.Want{}, m)
+	}
+	if m.isVariant {
+		p.updateIndex(ctx, r, m)
 	}
 	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 	m.verdict = httploader.Usable
@@ -111,47 +112,55 @@ func (m *match) passReason(r *httploader.Request) httploader.Reason {
 	return m.entry.PassReason()
 }
 
-// find reads the URL's entry and then its variants, until one applies to the request. Every result
-// is judged, because a load that the request joined was made for another client.
+// find reads the URL's entry, and then the request's variant if that is another.
 func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
-	m.key, m.who = httploader.FirstKey(r)
+	m.Key, m.verdict = r.Key(), httploader.Mismatch
 	m.readOnly = !httploader.MayFill(r)
-	for mismatches := 0; ; {
-		switch err := p.read(ctx, r, want, m); {
-		case err != nil && httploader.HasFailedForOther(r, err):
-			m.verdict = httploader.Mismatch
-		case err != nil || m.isAnswered():
+	if !httploader.UsesOnlySlots(r) {
+		if err := p.readEntry(ctx, r, want, m); err != nil || m.verdict != httploader.Mismatch {
 			return err
-		case m.found.Kind == cache.Absent && p.isHandler: // another loader or release has stored it
-			m.verdict = httploader.Usable
-			return nil
-		case m.found.Kind != cache.Value || m.outdated:
-			m.verdict = httploader.Pass
-			return nil
-		default:
-			m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-			m.verdict = r.Judge(m.entry)
-		}
-		switch invalidated := m.found.Source == cache.FromStale && m.found.Grace == cache.NoGrace; {
-		case m.verdict == httploader.Validate && m.isOwnResponse():
-			m.verdict = httploader.Usable
-			return nil
-		case m.verdict == httploader.Usable && m.entry.OnlyIfError() && !m.isOwnResponse() && m.found.Grace == cache.NoGrace:
-			m.verdict = httploader.Pass
-			return nil
-		case invalidated && (m.verdict != httploader.Usable || m.entry.MustRevalidate()) && want.MaxStale != policy.Off:
-			want.MaxStale = policy.Off // a copy from stale-ttl will not do, so wait for the load
-			continue
-		case m.verdict != httploader.Mismatch:
-			return nil
-		}
-		mismatches, want.Anew = mismatches+1, false
-		m.key, m.who = httploader.NextKey(r, m.entry, mismatches)
-		m.isVariant = true
-		if mismatches == maxMismatches || m.who == nil && len(m.key) > p.policy.Limits.MaxKeyBytes {
-			return nil
 		}
 	}
+	return p.findVariant(ctx, r, want, m)
+}
+
+// readEntry reads m.Key. Every result is judged, because a load that the request joined was made for another client.
+func (p *Proxy) readEntry(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
+	m.verdict = httploader.Usable
+	err := p.read(ctx, r, want, m)
+	switch spared, isSpared := errors.AsType[*caller.Spared](err); {
+	case isSpared:
+		m.entry, _ = httploader.EntryOf(spared.Value, spared.ContentType)
+		m.verdict = httploader.Mismatch
+	case err != nil && httploader.HasFailedForOther(r, err):
+		m.verdict = httploader.Mismatch
+	case err != nil || m.isAnswered():
+		return err
+	case m.found.Kind == cache.Absent && p.isHandler: // another loader or release has stored it
+	case m.found.Kind != cache.Value || m.outdated:
+		m.verdict = httploader.Pass
+	default:
+		isUsable := m.judge(r) == httploader.Usable && !m.entry.MustRevalidate()
+		invalidated := m.found.Source == cache.FromStale && m.found.Grace == cache.NoGrace
+		if invalidated && !isUsable && want.MaxStale != policy.Off {
+			want.MaxStale = policy.Off // a copy from stale-ttl will not do, so wait for the load
+			return p.readEntry(ctx, r, want, m)
+		}
+	}
+	return nil
+}
+
+// judge sets the entry and the verdict for the value that was found.
+func (m *match) judge(r *httploader.Request) httploader.Verdict {
+	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
+	m.verdict = r.Judge(m.entry)
+	switch {
+	case m.verdict == httploader.Validate && m.isOwnResponse():
+		m.verdict = httploader.Usable
+	case m.verdict == httploader.Usable && m.entry.OnlyIfError() && !m.isOwnResponse() && m.found.Grace == cache.NoGrace:
+		m.verdict = httploader.Pass
+	}
+	return m.verdict
 }
 
 // isOwnResponse reports whether the result came from the origin's response to all of this request.
@@ -160,7 +169,7 @@ func (m *match) isOwnResponse() bool { return m.isOwnLoad() && m.forwarded }
 // isOwnLoad reports whether the result came from a load that this request has led.
 func (m *match) isOwnLoad() bool { return m.found.Source == cache.FromLoader && !m.found.Joined }
 
-// read reads m.key. If that takes a load which this request leads, the origin gets this request.
+// read reads m.Key. If that takes a load which this request leads, the origin gets this request.
 func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want, m *match) (err error) {
 	if m.client != nil && !m.alone && want == (cache.Want{}) && p.readMemory(ctx, r, m) {
 		return nil
@@ -177,11 +186,14 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		m.receiver = &receiver{exchange: m.client, leave: fill.Leave}
 		fill.Receiver = m.receiver
 	}
+	if want.Anew && m.client == nil { // a reload by key stands for the whole URL
+		httploader.ReplaceAny(fill)
+	}
 	if m.alone {
 		httploader.Alone(fill, m.validation)
-		m.found, err = p.cache.ReadAlone(reading, m.key, m.marker)
+		m.found, err = p.cache.ReadAlone(reading, m.Key, m.marker)
 	} else {
-		m.found, err = p.cache.Read(reading, m.key, want)
+		m.found, err = p.cache.Read(reading, m.Key, want)
 	}
 	m.private = fill.Finish()
 	m.forwarded = fill.Forwarded()
@@ -205,34 +217,40 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 	return nil
 }
 
-// readMemory reports whether memory has an entry for the client.
+// readMemory reports whether memory has an entry for m.Key.
 func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, m *match) (hit bool) {
 	if p.policy.RefreshWindow != policy.Off { // a refresh needs a Fill
 		var fill *httploader.Fill
-		fill, ctx = p.newFill(m.client.w.LoadContext(), r, m)
+		if m.client != nil {
+			ctx = m.client.w.LoadContext()
+		}
+		fill, ctx = p.newFill(ctx, r, m)
 		defer fill.Finish()
-	} else if m.who != nil {
-		ctx = caller.With(ctx, m.who)
+	} else if m.Caller != nil {
+		ctx = caller.With(ctx, m.Caller)
 	}
-	if compressed := respond.CompressedSource(m.client.namespace, m.client.r); compressed != nil {
-		m.found, hit = compressed.AtHandCompressed(ctx, m.key)
+	if m.client == nil {
+		m.found, hit = p.cache.AtHand(ctx, m.Key)
+	} else if compressed := respond.CompressedSource(m.client.namespace, m.client.r); compressed != nil {
+		m.found, hit = compressed.AtHandCompressed(ctx, m.Key)
 	} else {
-		m.found, hit = m.client.cache.AtHand(ctx, m.key)
+		m.found, hit = m.client.cache.AtHand(ctx, m.Key)
 	}
 	return hit
 }
 
-// newFill is httploader.NewFill for a read of m.key.
+// newFill is httploader.NewFill for a read of m.Key.
 func (p *Proxy) newFill(ctx context.Context, r *httploader.Request, m *match) (*httploader.Fill, context.Context) {
-	if m.who != nil { // the cache makes its entry depend on the plain key, and gives that to the loader
-		return httploader.NewFill(httploader.WithSpelling(caller.With(ctx, m.who), r, m.key), r, m.who.Key)
+	key := m.Key
+	if m.Caller != nil { // the cache makes its entry depend on the plain key, and gives that to the loader
+		ctx, key = caller.With(ctx, m.Caller), m.Caller.Key
 	}
-	fill, ctx := httploader.NewFill(httploader.WithSpelling(ctx, r, m.key), r, m.key)
+	fill, ctx := httploader.NewFill(httploader.WithSpelling(ctx, r, m.Key), r, key)
 	fill.Preview = cache.Preview
 	if m.isVariant {
 		url := r.Key()
-		// The cache records the read as a dependency, and stores nothing if it fails or finds nothing.
-		fill.Depend = func(ctx context.Context) { _, _ = p.cache.Peek(ctx, url) }
+		fill.Depend = func(ctx context.Context) { cache.DependOn(ctx, url) }
+		httploader.ForSlot(fill, m.index)
 	}
 	return fill, ctx
 }

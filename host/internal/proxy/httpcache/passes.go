@@ -27,6 +27,7 @@ type Passes struct {
 	// Origins records the requests that are sent outside a load. It may be nil.
 	Origins outbound.Recorder
 
+	visitors visitorCounts
 	byReason [httploader.ReasonCount]atomic.Uint64
 }
 

@@ -28,6 +28,9 @@ import (
 
 // Proxy is one version of a namespace. It is also the namespace's directory.Reader.
 type Proxy struct {
+	// ExpectsHTTPS reports that the proxy listener has TLS or trusted proxies. Set it before the first read.
+	ExpectsHTTPS bool
+
 	cache     *cache.Cache
 	loader    *httploader.Loader
 	namespace *directory.Namespace
@@ -38,6 +41,7 @@ type Proxy struct {
 	cookies   nameCounts // that cause passes
 	unlisted  nameCounts // headers that cause misses; see countUnlisted
 	values    headerValues
+	recentUse func() *recentUse // allocates it for the first URL with variants
 	isHandler bool
 	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 
@@ -62,6 +66,9 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 		r, ok := l.PlainRequest(key)
 		entry, _ := httploader.EntryOf(response, httpvalue.ContentType)
 		return ok && r.Judge(entry) == httploader.Usable
+	}
+	o.Spares = func(load context.Context, key, value, contentType string) bool {
+		return httploader.Spares(load, l, key, value, contentType)
 	}
 	o.Caused = func(background, reader context.Context) context.Context {
 		if caused != nil {
@@ -93,6 +100,7 @@ func Attach(ns *directory.Namespace, c *cache.Cache, l *httploader.Loader, o cac
 			o.LoadFailed(ctx, key, err)
 		}}
 	p.isHandler = httploader.IsHandler(l)
+	p.recentUse = sync.OnceValue(func() *recentUse { return new(recentUse) })
 	ns.Reader = p
 	ns.Invalidator = p
 	ns.Prefixes = p

@@ -5,6 +5,7 @@ package httpcache
 
 import (
 	"context"
+	"errors"
 	"time"
 	"unsafe"
 
@@ -76,11 +77,11 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 	began := time.Now()
 	for n, item := range p.cache.GetAll(ctx, together.names) {
 		i := together.indexes[n]
-		m := match{key: together.names[n], found: item.Lookup}
+		m := match{Slot: httploader.Slot{Key: together.names[n]}, found: item.Lookup}
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
-		r, ok := p.loader.PlainRequest(m.key)
+		r, ok := p.loader.PlainRequest(m.Key)
 		switch {
-		case caller.IsOwnFailure(item.Err), ok && httploader.HasFailedForOther(&r, item.Err):
+		case caller.IsOwnFailure(item.Err), errors.As(item.Err, new(*caller.Spared)), ok && httploader.HasFailedForOther(&r, item.Err):
 		case item.Err != nil:
 			states[i] = itemFound
 		case !ok || r.Judge(m.entry) != httploader.Usable:
@@ -129,7 +130,7 @@ func stringOf(value []byte) string { return unsafe.String(unsafe.SliceData(value
 
 // readPlain sets reason for a response that is not stored.
 func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want, reason *httploader.Reason) (cache.Lookup, error) {
-	r, ok := p.loader.PlainRequest(key)
+	r, ok := httploader.RequestFor(ctx, p.loader, key)
 	if !ok && want.Held {
 		return cache.Lookup{Kind: cache.Unpopulated}, nil
 	} else if !ok {
@@ -172,5 +173,19 @@ func (p *Proxy) Policy() policy.Policy { return p.policy }
 
 // LoadUncached implements verify.Cache.
 func (p *Proxy) LoadUncached(ctx context.Context, key string) (cache.Lookup, error) {
+	if r, ok := httploader.RequestFor(ctx, p.loader, key); ok {
+		return p.loadUncached(ctx, &r, key)
+	}
 	return p.cache.LoadUncached(ctx, key)
+}
+
+func (p *Proxy) loadUncached(ctx context.Context, r *httploader.Request, key string) (cache.Lookup, error) {
+	fill, ctx := httploader.NewFill(ctx, r, key)
+	found, err := p.cache.LoadUncached(ctx, key)
+	if resp := fill.Finish(); resp != nil {
+		resp.Close()
+	}
+	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
+	unwrap(&found, entry)
+	return found, err
 }

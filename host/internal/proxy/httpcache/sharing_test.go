@@ -206,13 +206,9 @@ func TestVariantsAreLimited(t *testing.T) {
 		for i := range 2 * httploader.MaxVariants {
 			a.get("/p", strconv.Itoa(i), "User-Agent: "+strconv.Itoa(i))
 		}
-		var keys []string
-		err := a.l1.EachKey(context.Background(), func(some []string) error {
-			keys = append(keys, some...)
-			return nil
-		})
-		if err != nil || len(keys) > 1+httploader.MaxVariants || len(keys) < httploader.MaxVariants*9/10 {
-			w.Errorf("%d keys, %v", len(keys), err)
+		keys := a.keys()
+		if len(keys) > 1+httploader.MaxVariants || len(keys) < httploader.MaxVariants*9/10 {
+			w.Errorf("%d keys", len(keys))
 		}
 		for _, key := range keys {
 			if _, err := a.Get(context.Background(), key); (err == nil) != (key == "/p") {

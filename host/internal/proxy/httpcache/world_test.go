@@ -149,11 +149,20 @@ type instance struct {
 }
 
 // stagedL1 can run a function just before the next bookmark, which follows the read and precedes the load,
-// and one before each fill.
+// one before each fill, and one before the next put.
 type stagedL1 struct {
 	*l1.Namespace
 	beforeBookmark func()
 	beforeFill     func()
+	beforePut      func()
+}
+
+func (s *stagedL1) PutAll(ctx context.Context, puts []l1.KeyFill) []error {
+	if do := s.beforePut; do != nil {
+		s.beforePut = nil
+		do()
+	}
+	return s.Namespace.PutAll(ctx, puts)
 }
 
 func (s *stagedL1) Fill(ctx context.Context, key string, token entry.Token, f l1.Fill) (l1.Filled, error) {
@@ -299,6 +308,19 @@ func (i *instance) invalidateTag(tag string) {
 	if err := i.cache.InvalidateTags(context.Background(), []string{tag})[0].Err; err != nil {
 		i.w.Error(err)
 	}
+}
+
+// keys returns those of the namespace's entries in Redis.
+func (i *instance) keys() (keys []string) {
+	i.w.Helper()
+	err := i.l1.EachKey(context.Background(), func(some []string) error {
+		keys = append(keys, some...)
+		return nil
+	})
+	if err != nil {
+		i.w.Fatal(err)
+	}
+	return keys
 }
 
 const cacheable = "Cache-Control: max-age=60"

@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/regionlog"
+	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -175,4 +176,21 @@ func (f *Frame) Lookup(from Reader, compressed *cache.Keyspace, key string, want
 	}
 	f.RecordLookup(found, err)
 	return err
+}
+
+// HeaderParameter is the query parameter by which a read names a variant of a URL. It may be repeated.
+const HeaderParameter = "header"
+
+// SelectVariant applies the values of HeaderParameter to the request's reads. hasVariants reports that the
+// namespace has the http loader or a fetch handler.
+func (f *Frame) SelectVariant(lines []string, hasVariants bool) *problem.Problem {
+	if !hasVariants {
+		return problem.InvalidRequest("a header names a variant of a URL, but the namespace has neither the http loader nor a fetch handler")
+	}
+	ctx, err := httploader.WithHeaders(f.Request.Context(), lines)
+	if err != nil {
+		return problem.InvalidRequest(err.Error())
+	}
+	f.Request = f.Request.WithContext(ctx)
+	return nil
 }

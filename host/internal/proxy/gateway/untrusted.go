@@ -1,0 +1,16 @@
+package gateway
+
+// warnOfUntrustedProxy reports the first request whose forwarding headers are removed. Behind a load balancer
+// that ends TLS, the origin would otherwise redirect every visitor to https again, and nothing would say why.
+func (x *exchange) warnOfUntrustedProxy() {
+	h := x.Request.Header
+	if x.warnedOfProxy.Load() || h["X-Forwarded-Proto"] == nil && h["X-Forwarded-For"] == nil && h["Forwarded"] == nil {
+		return
+	}
+	if x.FromTrustedProxy() || x.warnedOfProxy.Swap(true) {
+		return
+	}
+	x.Log.Warn("a client's forwarding headers were removed, so the origin learns neither the visitor's scheme nor its address; "+
+		"if the client is your load balancer, list it in listen.proxy.trusted-proxies, or start the proxy with --trusted-proxies "+
+		"(on a Unix socket, set trust-unix-socket or --trust-unix-socket)", "client", x.clientAddress())
+}

@@ -1,0 +1,93 @@
+package httpcache
+
+// This file tells a reader that has only a key if the visitors of the routes use another variant than it does.
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/cocache/cocache/internal/httploader"
+)
+
+const (
+	maxFlagsBytes = 1024
+	// rareShare is how many times more visits another variant needs, before a reader's counts as unused.
+	// Health checks often use the plain one.
+	rareShare = 10
+)
+
+// visitorCounts counts the requests that memory could not answer, by the flags with which a command gets their
+// scheme and host. It is safe for concurrent use.
+type visitorCounts struct {
+	mu      sync.Mutex
+	all     int            // guarded by mu
+	byFlags map[string]int // guarded by mu
+}
+
+// flagsOf returns those flags, quoted for a shell. Visitors choose the values, so it replaces what is not plain text.
+func flagsOf(r *httploader.Request) string {
+	var flags []string
+	for _, line := range httploader.LocatingHeaders(r) {
+		if line == httploader.HTTPSHeader {
+			flags = slices.Insert(flags, 0, "--https")
+			continue
+		}
+		flags = append(flags, "--header '"+strings.Map(func(c rune) rune {
+			if c < ' ' || c > '~' || c == '\'' {
+				return '?'
+			}
+			return c
+		}, line)+"'")
+	}
+	return strings.Join(flags, " ")
+}
+
+func (v *visitorCounts) add(flags string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.byFlags == nil {
+		v.byFlags = map[string]int{}
+	}
+	if v.byFlags[flags] > 0 || len(v.byFlags) < maxCountedNames && len(flags) <= maxFlagsBytes {
+		v.byFlags[flags]++
+	}
+	v.all++
+	if v.all == passesRemembered {
+		v.all /= 2
+		halve(v.byFlags)
+	}
+}
+
+// commonest returns the flags of most visits, unless own has nearly as many. isKnown is false before the first visit.
+func (v *visitorCounts) commonest(own string) (flags string, isKnown bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if len(v.byFlags) == 0 {
+		return own, false
+	}
+	flags = slices.MaxFunc(slices.Sorted(maps.Keys(v.byFlags)), func(a, b string) int { return cmp.Compare(v.byFlags[a], v.byFlags[b]) })
+	if v.byFlags[own]*rareShare > v.byFlags[flags] {
+		return own, true
+	}
+	return flags, true
+}
+
+// VariantWarning returns a message if a read of the key with this context gets another variant than the visitors do.
+func (p *Proxy) VariantWarning(ctx context.Context, key string) string {
+	r, ok := httploader.RequestFor(ctx, p.loader, key)
+	if !ok {
+		return ""
+	}
+	own := flagsOf(&r)
+	switch flags, isKnown := p.passes.visitors.commonest(own); {
+	case flags != own:
+		return "most visitors of this instance get another variant; to name theirs, use " + cmp.Or(flags, "neither --https nor --header")
+	case !isKnown && own == "" && p.ExpectsHTTPS:
+		return "this is the variant for plain HTTP, but the proxy listener has TLS or trusted proxies; to name that of https visitors, use --https"
+	}
+	return ""
+}
