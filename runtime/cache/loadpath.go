@@ -493,8 +493,12 @@ func (l *load) filled(ctx context.Context, sent l2.Instant, reply l1.Filled, err
 		l.noteShortLifetime()
 		l.store(&l.Lookup, l.localEntry(new(l2.Copy), l.Lookup.TTL, l.Lookup.TTL))
 	}
-	if l.mode == modeReload {
+	switch l.mode {
+	case modeReload:
 		l.publishReload(ctx)
+	case modeAlone: // their copies of the marker would hide the result
+		l.publish(ctx, "could not tell the other instances that a pass marker was replaced")
+	default:
 	}
 }
 

@@ -29,7 +29,7 @@ type Want struct {
 	// Held takes only what a tier holds: nothing is loaded. With Anew, nothing will do.
 	Held bool
 	// Expired makes Held also return a value that has expired, with a Grace, even if it must no longer be
-	// served. Such a read only examines the key, and is no input of a loader.
+	// served. Such a read is no input of a loader, and drops a copy of which Redis has no original.
 	Expired bool
 }
 
@@ -128,6 +128,8 @@ func (c *Cache) peek(ctx context.Context, key string, w Want) Item {
 	}
 	if !w.Expired {
 		reads[0].recordInput(loaderCallOf(ctx), &item)
+	} else if item.Err == nil && item.Lookup.TTL == 0 {
+		c.l2.Drop(key, reads[0].stamp)
 	}
 	if !latest && loaderCallOf(ctx) == nil { // the others only inspect the entry
 		reads[0].refreshIfDue(ctx)

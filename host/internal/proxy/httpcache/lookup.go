@@ -27,6 +27,8 @@ type match struct {
 	isVariant        bool
 	index            httploader.Entry
 	hasIndexInMemory bool
+	isIndexOutdated  bool // the lookup must start again, which it does once
+	hasRestarted     bool
 	// readOnly reports that the request may not fill, so that nothing is loaded for it.
 	readOnly bool
 	// forwarded is Fill.Forwarded of the last read.

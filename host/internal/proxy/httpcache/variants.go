@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 // maxSlotReads is how often a request may find that another variant has just taken the slot that it chose.
@@ -30,7 +31,10 @@ func (p *Proxy) findVariant(ctx context.Context, r *httploader.Request, want cac
 	var tried []string
 	for m.verdict == httploader.Mismatch && len(tried) < maxSlotReads {
 		isChosen := p.findOwnInMemory(ctx, r, m) || p.chooseSlot(ctx, r, want, m, tried)
-		if !isChosen {
+		if !isChosen && m.isIndexOutdated {
+			*m = match{client: m.client, hasRestarted: true}
+			return p.find(ctx, r, want, m)
+		} else if !isChosen {
 			break
 		}
 		// The read of a loader must also record the variant as its input.
@@ -72,10 +76,6 @@ func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cach
 		if !p.isValidSlot(m.Slot) || slices.Contains(tried, m.Key) {
 			continue
 		}
-		if p.isHandler && !httploader.UsesOnlySlots(r) { // it has no other
-			m.found = cache.Lookup{}
-			return true
-		}
 		err := p.read(ctx, r, examine, m)
 		switch {
 		case m.found.Kind != cache.Value:
@@ -90,7 +90,10 @@ func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cach
 		}
 	}
 	m.found, m.verdict = cache.Lookup{Kind: cache.Unpopulated}, httploader.Mismatch
+	m.isIndexOutdated = !m.readOnly && p.isIndexOutdated(ctx, r, m)
 	switch {
+	case m.isIndexOutdated:
+		return false
 	case want.Held || m.readOnly:
 		m.verdict = httploader.Pass
 		return false
@@ -107,15 +110,25 @@ func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cach
 	return cache.Evict(ctx, p.cache, m.Key) == nil
 }
 
+// isIndexOutdated reports whether Redis lacks the index that memory has, and updates memory. An index ends
+// silently with its last variant, and the URL's key may then have the request's response again.
+func (p *Proxy) isIndexOutdated(ctx context.Context, r *httploader.Request, m *match) bool {
+	if !m.hasIndexInMemory || !httploader.IsIndex(m.index) || m.hasRestarted {
+		return false
+	}
+	found, err := p.cache.Read(ctx, r.Key(), cache.Want{Held: true, Expired: true, MaxAge: policy.Off})
+	current, _ := httploader.EntryOf(found.Value, found.ContentType)
+	return err == nil && current != m.index
+}
+
 // updateIndex follows the read of a variant that Redis has. It makes the URL's key an index that lists that variant.
-// After a load, it does so even if the index seems to be there, because Redis may have dropped it.
 func (p *Proxy) updateIndex(ctx context.Context, r *httploader.Request, m *match) {
 	isStored := m.found.TTL > 0 || m.found.Grace != cache.NoGrace
 	if m.hasIndexInMemory && m.found.Source == cache.FromL2 || !isStored || httploader.UsesOnlySlots(r) {
 		return
 	}
 	variant, _ := httploader.EntryOf(m.found.Value, m.found.ContentType)
-	if !m.isOwnLoad() && httploader.Lists(m.index, variant) {
+	if httploader.Lists(m.index, variant) {
 		return
 	}
 	ctx = context.WithoutCancel(ctx)
