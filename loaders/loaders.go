@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -102,6 +103,7 @@ type Spec struct {
 	Tenant     capability.Tenant                 // whose limits on connections apply
 	FetchTLS   capability.FetchTLS
 	FetchProxy capability.FetchProxy
+	Reloads    *atomic.Uint64 // see capability.FetchConfig
 	Limits     Limits
 	Log        *slog.Logger // for the guest's lines
 
@@ -146,7 +148,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers, TokenOrigins: s.TokenOrigins, GuestLog: guestLog,
-		Namespace: s.Namespace,
+		Namespace: s.Namespace, Reloads: s.Reloads,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)

@@ -398,6 +398,8 @@ namespaces:                                  # namespaces by name; required unle
           ## client certificate, as the placeholder of a secret that also has the key, unless key is set; it replaces cert-file
           # cert: "{{secret:client-cert}}"
           # key: "{{secret:client-key}}"     # private key, as the placeholder of a secret
+          ## 1.2 | 1.3: newest version of TLS (default: 1.3); use 1.2 if the origin asks for the client certificate only on some paths
+          # max-version: 1.2
         # proxy:                             # egress proxy; allow still applies, and HTTP_PROXY is ignored
           # url: "http://proxy.internal:3128" # http://host:port or https://host:port; empty for no proxy
           # username: ""                     # user name for Basic authentication

@@ -28,6 +28,8 @@ func fetchTLS(t *capability.FetchTLS) field.Value {
 		{Name: "cert", Doc: "client certificate, as the placeholder of a secret that also has the key, unless key is set; it replaces cert-file",
 			Example: "{{secret:client-cert}}", Value: secretReference(&t.Secrets.Cert)},
 		{Name: "key", Needs: "cert", Doc: "private key, as the placeholder of a secret", Example: "{{secret:client-key}}", Value: secretReference(&t.Secrets.Key)},
+		{Name: "max-version", Doc: "newest version of TLS (default: 1.3); use 1.2 if the origin asks for the client certificate only on some paths",
+			Example: "1.2", Value: field.Unless(&t.MaxVersion, field.OneOf(&t.MaxVersion, "1.2", "1.3"))},
 	}).Then(func(r *field.Reader, n *document.Node) {
 		if file, secret := n.Get("cert-file"), n.Get("cert"); file != nil && secret != nil && inherited(secret) && !inherited(file) {
 			t.Secrets.Cert, t.Secrets.Key = "", "" // the namespace's own choice wins

@@ -82,7 +82,8 @@ type Opener struct {
 	uploadCache uploadCache
 	reportCPU   func(tenant string, cpu time.Duration) // may be nil
 
-	opened, wanted atomic.Int64 // loaders of the last Open
+	opened, wanted atomic.Int64  // loaders of the last Open
+	Reloads        atomic.Uint64 // incremented after each reload, so that loaders renew their OAuth tokens
 
 	interpreterWarning sync.Once
 }
@@ -207,6 +208,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec := Spec(ns)
 	spec.Modules, spec.Scripts, spec.Worker, spec.Log = how.modules, how.scripts, o.worker, s.log.Tee(logging.Bounded(o.log))
 	spec.Supervisor = o.supervisor
+	spec.Reloads = &o.Reloads
 	if how.compileTimeout > 0 {
 		spec.CompileTimeout = max(how.compileTimeout, minCompileTimeout)
 	}

@@ -76,6 +76,8 @@ type FetchConfig struct {
 	Namespace string
 	// Tenant limits the connections of several Fetchers together.
 	Tenant Tenant
+	// Reloads, if set, counts the service's reloads. After each, an OAuth token is renewed at its next use.
+	Reloads *atomic.Uint64
 }
 
 // NoRequests is a MaxRequests of nothing.

@@ -132,6 +132,17 @@ func keepSmallBody(req *http.Request) {
 	req.Body, _ = req.GetBody()
 }
 
+// repetitionOf returns a copy, because the transport may still be using req. It is nil if the body cannot be sent again.
+func repetitionOf(ctx context.Context, req *http.Request) *http.Request {
+	req = req.Clone(ctx)
+	if req.GetBody != nil {
+		req.Body, _ = req.GetBody() // from memory
+	} else if req.Body != nil && req.Body != http.NoBody {
+		return nil
+	}
+	return req
+}
+
 type failedBody struct{ err error }
 
 func (b failedBody) Read([]byte) (int, error) { return 0, b.err }

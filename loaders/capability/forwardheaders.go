@@ -53,7 +53,7 @@ func (f *Fetcher) headersToForward(ctx context.Context) (*forwardedHeaders, erro
 	return own, nil
 }
 
-// forwardWithHeaders is Forward with headers to add. After a 401, it repeats the request with a new OAuth token,
+// forwardWithHeaders is Forward with headers to add. It repeats the request if an OAuth token was refused and replaced,
 // unless the body cannot be sent again.
 func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
 	if f.tokenClient != nil {
@@ -65,13 +65,14 @@ func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, tar
 			return nil, http1.NotSent(err)
 		}
 		resp, err := f.forwardWith(ctx, own, req, target)
-		if err != nil || !isUnauthenticated(resp.StatusCode, resp.Header) || attempt > 1 || !own.sent.replaceTokens(ctx) {
-			return resp, err
+		if err != nil {
+			return nil, err
 		}
-		req = req.Clone(ctx) // the transport may still be using it
-		if req.GetBody != nil {
-			req.Body, _ = req.GetBody() // from memory
-		} else if req.Body != nil && req.Body != http.NoBody {
+		head := FetchResponse{Status: resp.StatusCode, Header: resp.Header, Trailer: resp.Header}
+		if !own.sent.reviewTokens(ctx, FetchRequest{Method: req.Method, URL: target}, head, attempt) {
+			return resp, nil
+		}
+		if req = repetitionOf(ctx, req); req == nil {
 			return resp, nil
 		}
 		_ = resp.Body.Close()

@@ -5,7 +5,6 @@ package capability
 import (
 	"maps"
 	"net/http"
-	"strings"
 
 	"github.com/cocache/cocache/internal/net/httpfield"
 )
@@ -33,11 +32,6 @@ func trailersOf(resp *http.Response) http.Header {
 		return nil
 	}
 	trailer = resp.Header.Clone()
-	maps.DeleteFunc(trailer, func(name string, _ []string) bool { return !strings.HasPrefix(name, "Grpc-") })
+	delete(trailer, "Content-Type")
 	return trailer
-}
-
-// isUnauthenticated reports a 401, or its equivalent among the fields of a gRPC response.
-func isUnauthenticated(status int, fields http.Header) bool {
-	return status == http.StatusUnauthorized || fields.Get("Grpc-Status") == "16"
 }

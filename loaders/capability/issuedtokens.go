@@ -30,8 +30,10 @@ type issuedToken struct {
 	secret, value string
 	settings      [sha256.Size]byte // of its request
 	requested     time.Time
+	reloads       uint64 // their number at that time
 	lifetime      time.Duration
 	expires       time.Time // at the latest
+	history       *renewalHistory
 }
 
 func (t *issuedToken) isExpired() bool { return time.Now().After(t.expires) }

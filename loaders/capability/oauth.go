@@ -3,29 +3,33 @@ package capability
 // This file gets the tokens of OAuth secrets. The rules:
 //
 //   - One request for a token runs at a time, and all loads that need its result wait for it.
-//   - A token is renewed in the background during the last part of its lifetime, if a load uses it then.
-//   - After a 401, the token is renewed, and the request is sent once more. The old token stays until a new one
-//     has arrived, because the 401 may have another cause.
-//   - After a failure, the next request for a token waits for a backoff.
+//   - A token is renewed in the background during the last part of its lifetime, or after a reload, if a load uses it then.
+//   - After a 401 or insufficient_scope, the token is renewed, and the request is sent once more. The old token stays until
+//     a new one has arrived, because the answer may have another cause. renewals.go limits these renewals.
+//   - After a failure, the next request for a token waits for a backoff, or for the server's Retry-After.
 //   - The namespace's next Fetcher continues with the token, unless its request for one would differ.
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"slices"
-	"sync"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/cocache/cocache/internal/lazy"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/loaders/internal/masking"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -40,9 +44,7 @@ const (
 
 	minTokenBackoff = time.Second
 	maxTokenBackoff = 10 * time.Second
-	// A 401 causes rejectionBurst renewals in a row, and then one per rejectionInterval. An origin may refuse every token.
-	rejectionBurst    = 3
-	rejectionInterval = 10 * time.Second
+	maxRetryAfter   = time.Hour
 )
 
 // OAuth describes a secret whose value is an access token from the client-credentials flow (RFC 6749, section 4.4).
@@ -60,20 +62,22 @@ type tokenSource struct {
 	template secret // without a value
 	owner    tokenOwner
 	settings [sha256.Size]byte // of request
-	request  func(context.Context) (*oauth2.Token, error)
+	request  func(context.Context) (*oauth2.Token, []error)
+	reloads  *atomic.Uint64 // see FetchConfig.Reloads
 	warnings *warnings
 	client   *Fetcher        // of request
 	ctx      context.Context // ends with close
 	cancel   context.CancelFunc
 
-	mu               sync.Mutex    // guards the following fields
+	*renewalHistory                // its mutex guards the following fields
 	token            secret        // its value is empty until the first one arrives
 	renewAt, expires time.Time     // of token
+	tokenReloads     uint64        // their number when token was requested
 	running          chan struct{} // closed when the request ends; nil without one
 	err              error         // of the last request
 	backoff          time.Duration
 	retryAt          time.Time
-	rejections       time.Time // when the allowance for renewals after a 401 is whole again
+	accepting        [maxAccepting]uint64 // each request at its remainder, until another one takes that place
 }
 
 // openTokenSources gives the OAuth secrets their sources. Their requests use a Fetcher of their own, so that a
@@ -102,6 +106,7 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 			template.exposed = false
 			template.tokens = newTokenSource(template, s.OAuth.requester(f.tokenClient), &f.warnings)
 			template.tokens.client = f.tokenClient
+			template.tokens.reloads = cmp.Or(c.Reloads, new(atomic.Uint64))
 			settings := fmt.Appendf(nil, "%#v", []any{name, *s.OAuth, client.Secrets, client.Origins, c.TLS})
 			template.tokens.resume(f.tokenOwner, sha256.Sum256(settings))
 			f.secrets[name] = template
@@ -110,8 +115,8 @@ func (f *Fetcher) openTokenSources(c FetchConfig) (err error) {
 	return nil
 }
 
-func newTokenSource(template secret, request func(context.Context) (*oauth2.Token, error), log *warnings) *tokenSource {
-	t := &tokenSource{template: template, request: request, warnings: log}
+func newTokenSource(template secret, request func(context.Context) (*oauth2.Token, []error), log *warnings) *tokenSource {
+	t := &tokenSource{template: template, request: request, warnings: log, renewalHistory: new(renewalHistory)}
 	t.template.tokens = t
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	return t
@@ -124,22 +129,45 @@ func (t *tokenSource) resume(owner tokenOwner, settings [sha256.Size]byte) {
 	for _, token := range slices.Backward(issuedTokens.of(owner)) {
 		if token.settings == settings {
 			t.use(token)
+			t.renewalHistory = token.history
 			return
 		}
 	}
 }
 
 // requester returns the function that asks for a token. The library sees only the placeholders of secrets.
-func (o *OAuth) requester(f *Fetcher) func(context.Context) (*oauth2.Token, error) {
+// The function tries Basic credentials and then the form, until one has worked. Unlike the library, it returns both failures.
+func (o *OAuth) requester(f *Fetcher) func(context.Context) (*oauth2.Token, []error) {
 	config := &clientcredentials.Config{TokenURL: o.TokenURL, ClientID: o.ClientID, ClientSecret: o.ClientSecret, Scopes: o.Scopes, EndpointParams: url.Values{}}
 	for name, value := range o.Params {
 		config.EndpointParams.Set(name, value)
 	}
 	client := &http.Client{Transport: tokenTransport{f}}
-	return func(ctx context.Context) (*oauth2.Token, error) {
-		return config.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
+	styles := []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
+	return func(ctx context.Context) (_ *oauth2.Token, failures []error) {
+		for _, style := range styles {
+			config.AuthStyle = style
+			token, err := config.Token(context.WithValue(ctx, oauth2.HTTPClient, client))
+			if err == nil {
+				styles = []oauth2.AuthStyle{style}
+				return token, nil
+			}
+			failures = append(failures, err)
+			if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && !mayNeedForm(refused) || ctx.Err() != nil {
+				break
+			}
+		}
+		return nil, failures
 	}
 }
+
+// mayNeedForm reports whether the server may have missed the credentials. It checks a scope only for a known client.
+func mayNeedForm(e *oauth2.RetrieveError) bool {
+	isBusy := e.Response.StatusCode == http.StatusTooManyRequests || e.Response.StatusCode >= http.StatusInternalServerError
+	return !isBusy && e.ErrorCode != "invalid_scope" && e.ErrorCode != "invalid_target"
+}
+
+var fractionalLifetime = lazy.Regexp(`("expires_in"\s*:\s*"?\d+)\.\d+("?\s*[,}])`)
 
 type tokenTransport struct{ f *Fetcher }
 
@@ -152,6 +180,10 @@ func (t tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	delete(resp.Header, "Location") // the client must not follow what Do has not taken for a redirect
+	if json.Valid(resp.Body) {      // the library would refuse text/plain, and a fraction of a second
+		delete(resp.Header, "Content-Type")
+		resp.Body = fractionalLifetime().ReplaceAll(resp.Body, []byte("$1$2"))
+	}
 	return &http.Response{StatusCode: resp.Status, Header: resp.Header, Body: io.NopCloser(bytes.NewReader(resp.Body))}, nil
 }
 
@@ -160,7 +192,9 @@ func (t *tokenSource) get(ctx context.Context) (secret, error) {
 	t.mu.Lock()
 	now := time.Now()
 	if !now.Before(t.renewAt) {
-		t.start(now)
+		t.start(now, causeExpiry)
+	} else if t.tokenReloads != t.reloads.Load() && t.allows(futileForReload) {
+		t.start(now, causeReload)
 	}
 	token, isValid := t.token, now.Before(t.expires)
 	t.mu.Unlock()
@@ -170,16 +204,36 @@ func (t *tokenSource) get(ctx context.Context) (secret, error) {
 	return t.await(ctx)
 }
 
-// replace is called after an origin has answered 401 to a token. It reports whether there is another one.
-func (t *tokenSource) replace(ctx context.Context, rejected string) bool {
+// accept is called after an origin has accepted a request with a token.
+func (t *tokenSource) accept(token string, request uint64, isRepetition bool) {
 	t.mu.Lock()
-	now, isCurrent := time.Now(), t.token.value == rejected
-	if isCurrent && t.rejections.Sub(now) <= (rejectionBurst-1)*rejectionInterval && t.start(now) {
-		t.rejections = now.Add(max(t.rejections.Sub(now), 0) + rejectionInterval)
+	defer t.mu.Unlock()
+	if t.token.value == token {
+		t.accepting[request%maxAccepting] = request
+		t.noteAccepted(request, isRepetition)
+	}
+}
+
+// replace is called after an origin has refused a request with a token. It reports whether there is another one.
+func (t *tokenSource) replace(ctx context.Context, rejected string, v verdict) bool {
+	t.mu.Lock()
+	maxFutile := futileForUnknown
+	if v.lacksScope || slices.Contains(t.refusing, v.request) {
+		maxFutile = futileForRefusing
+	} else if t.accepting[v.request%maxAccepting] == v.request || t.tokenReloads != t.reloads.Load() {
+		maxFutile = futileForAccepting
+	}
+	isCurrent, isAllowed := t.token.value == rejected, t.allows(maxFutile)
+	if isCurrent && isAllowed {
+		t.start(time.Now(), v.request)
 	}
 	t.mu.Unlock()
 	if !isCurrent {
 		return true
+	}
+	if !isAllowed {
+		t.warnings.add(ctx, "the OAuth token of secret "+t.template.name+" is renewed less often, because the origin has refused new tokens too; "+
+			"check that the client may make this request, and that the server does not revoke a token when it issues one to another instance or namespace")
 	}
 	token, err := t.await(ctx)
 	return err == nil && token.value != rejected
@@ -203,32 +257,37 @@ func (t *tokenSource) await(ctx context.Context) (secret, error) {
 }
 
 // start begins a request, unless one is running or it is too early. The caller holds mu.
-func (t *tokenSource) start(now time.Time) bool {
+func (t *tokenSource) start(now time.Time, cause uint64) {
 	if t.running != nil || now.Before(t.retryAt) {
-		return false
+		return
 	}
 	done := make(chan struct{})
 	t.running = done
+	reloads := t.reloads.Load()
 	go func() {
 		defer close(done)
 		ctx, cancel := context.WithTimeout(t.ctx, tokenTimeout)
 		defer cancel()
-		token, err := t.request(ctx)
-		if err == nil && (len(token.AccessToken) < masking.MinCredentialLength || len(token.AccessToken) > maxTokenBytes) {
-			err = fmt.Errorf("the token has %d bytes, but must have %d to %d", len(token.AccessToken), masking.MinCredentialLength, maxTokenBytes)
+		token, failures := t.request(ctx)
+		if token != nil && (len(token.AccessToken) < masking.MinCredentialLength || len(token.AccessToken) > maxTokenBytes) {
+			failures = []error{fmt.Errorf("the token has %d bytes, but must have %d to %d", len(token.AccessToken), masking.MinCredentialLength, maxTokenBytes)}
 		}
-		t.finish(now, token, t.explain(err))
+		wait, err := t.explain(failures)
+		t.finish(now, cause, reloads, token, wait, err)
 	}()
-	return true
 }
 
-func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) {
+func (t *tokenSource) finish(started time.Time, cause, reloads uint64, token *oauth2.Token, retryAfter time.Duration, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.running, t.err = nil, err
+	mayBeRevoked := cause != causeReload && !slices.Contains(t.refusing, cause)
+	if cause != causeExpiry && (err == nil || !mayBeRevoked) { // an outage must not use up what a revocation needs
+		t.countFutile(cause)
+	}
 	if err != nil {
 		t.backoff = min(max(2*t.backoff, minTokenBackoff), maxTokenBackoff)
-		t.retryAt = time.Now().Add(t.backoff)
+		t.retryAt = time.Now().Add(max(t.backoff, min(retryAfter, maxRetryAfter)))
 		return
 	}
 	lifetime := assumedTokenLifetime
@@ -236,7 +295,7 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 		lifetime = max(time.Until(token.Expiry), time.Second)
 	}
 	issued := &issuedToken{
-		secret: t.template.name, value: token.AccessToken, settings: t.settings,
+		secret: t.template.name, value: token.AccessToken, settings: t.settings, history: t.renewalHistory, reloads: reloads,
 		requested: started, lifetime: lifetime, expires: time.Now().Add(lifetime),
 	}
 	issuedTokens.add(t.owner, issued)
@@ -246,6 +305,7 @@ func (t *tokenSource) finish(started time.Time, token *oauth2.Token, err error) 
 
 func (t *tokenSource) use(token *issuedToken) {
 	t.token = t.template.withValue(token.value)
+	t.tokenReloads = token.reloads
 	t.renewAt = token.requested.Add(token.lifetime - token.lifetime/4)
 	t.expires = token.requested.Add(token.lifetime - min(token.lifetime/10, maxExpiryMargin))
 }
@@ -253,30 +313,37 @@ func (t *tokenSource) use(token *issuedToken) {
 // oauthErrorCode has the form of the registered codes, such as invalid_client.
 var oauthErrorCode = lazy.Regexp(`^[a-z_]{1,40}$`)
 
-// explain logs a failure, and returns it for the loads. Readers get their errors, so only the log has the
-// server's description. Neither has the rest of the response, which may hold a token.
-func (t *tokenSource) explain(err error) error {
-	if err == nil {
-		return nil
+// explain logs the failures of a request, and returns them for the loads. Readers get their errors, so only the log
+// has the server's descriptions. Neither has the rest of the response, which may hold a token.
+func (t *tokenSource) explain(failures []error) (retryAfter time.Duration, err error) {
+	if failures == nil {
+		return 0, nil
 	}
 	description := ""
-	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		answer := fmt.Sprint(refused.Response.StatusCode)
-		if oauthErrorCode().MatchString(refused.ErrorCode) {
-			answer += " " + refused.ErrorCode
+	for _, failure := range failures {
+		if refused, ok := errors.AsType[*oauth2.RetrieveError](failure); ok {
+			if !strings.Contains(description, refused.ErrorDescription) { // neither empty nor repeated
+				description += fmt.Sprintf(" (%.300s)", t.client.RedactLine(refused.ErrorDescription))
+			}
+			retryAfter, _ = httpfield.Seconds(refused.Response.Header.Get("Retry-After")) // zero if it is invalid
+			if date, ok := httpfield.Date(refused.Response.Header.Get("Retry-After")); ok {
+				retryAfter = time.Until(date)
+			}
+			answer := fmt.Sprintf("the token URL answered %d %s", refused.Response.StatusCode, oauthErrorCode().FindString(refused.ErrorCode))
+			failure = errors.New(strings.TrimSpace(answer))
+		} else if failed, ok := errors.AsType[*url.Error](failure); ok {
+			failure = failed.Err
 		}
-		if refused.ErrorDescription != "" {
-			description = fmt.Sprintf(" (%.300s)", t.client.RedactLine(refused.ErrorDescription))
+		if err != nil && err.Error() != failure.Error() {
+			failure = fmt.Errorf("%w; with the credentials in the form, %w", err, failure)
 		}
-		err = errors.New("the token URL answered " + answer)
-	} else if failed, ok := errors.AsType[*url.Error](err); ok {
-		err = failed.Err
+		err = failure
 	}
 	err = fmt.Errorf("get an OAuth token for secret %s: %w", t.template.name, err)
 	if t.ctx.Err() == nil && t.warnings.log != nil { // the backoff limits these lines
 		t.warnings.log.Warn(loader.Clean(err.Error() + description))
 	}
-	return err
+	return retryAfter, err
 }
 
 // close ends the running request, and waits for it.
@@ -285,11 +352,16 @@ func (t *tokenSource) close() {
 	_, _ = t.await(context.Background())
 }
 
-// replaceTokens is called after an origin has answered 401 to a request with these secrets. It reports
-// whether the request would now have another token.
-func (sent sentSecrets) replaceTokens(ctx context.Context) (replaced bool) {
+// reviewTokens is called with the response to a request with these secrets. It reports whether a token
+// was refused and replaced, which happens only in the first attempt.
+func (sent sentSecrets) reviewTokens(ctx context.Context, req FetchRequest, resp FetchResponse, attempt int) (replaced bool) {
 	for _, s := range sent {
-		if s.tokens != nil && s.tokens.replace(ctx, s.value) {
+		if s.tokens == nil {
+			continue
+		}
+		if v := verdictOf(req, resp); v.isAccepted {
+			s.tokens.accept(s.value, v.request, attempt > 1)
+		} else if v.isRefused && attempt == 1 && s.tokens.replace(ctx, s.value, v) {
 			replaced = true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -25,21 +26,26 @@ const (
 	tokenDelay = 100 * time.Millisecond
 )
 
-// oauthWorld is a token server and an API in virtual time. Its tokens live for 100 s.
+// oauthWorld is a token server and an API in virtual time. Its tokens live for 100 s, unless a test changes that.
 type oauthWorld struct {
 	*testing.T
 	f *Fetcher
 
-	mu       sync.Mutex
-	requests int                  // for tokens
-	valid    map[string]time.Time // tokens with their ends
-	refusals int                  // by the API
-	answer   string               // replaces the token server's, as "STATUS body"
+	mu         sync.Mutex
+	requests   int                  // for tokens
+	valid      map[string]time.Time // tokens with their ends
+	refusals   int                  // by the API
+	answer     string               // replaces the token server's, as "STATUS body"
+	formAnswer string               // replaces answer if the credentials are in the form
+	header     http.Header          // of the token server's answers
+	refusesAll bool                 // the API
+	lifetime   time.Duration
+	minScoped  int // the number of the first token that has the scope for /scoped
 }
 
 func inOAuthWorld(t *testing.T, change func(*FetchConfig), test func(*oauthWorld)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &oauthWorld{T: t, valid: map[string]time.Time{}}
+		w := &oauthWorld{T: t, valid: map[string]time.Time{}, lifetime: 100 * time.Second}
 		c := FetchConfig{Origins: []string{apiOrigin}, TokenOrigins: []string{loginOrigin}, Stub: w, MaxRequests: 1,
 			ForwardHeaders: map[string]string{"Authorization": "Bearer {{secret:token}}"},
 			Secrets: map[string]FetchSecret{
@@ -67,25 +73,38 @@ func (w *oauthWorld) RoundTrip(r *http.Request) (*http.Response, error) {
 	case isLogin:
 		w.requests++
 		token = fmt.Sprint("token-", w.requests)
-		w.valid[token] = time.Now().Add(100 * time.Second)
+		w.valid[token] = time.Now().Add(w.lifetime)
 		var status int
-		answer := cmp.Or(w.answer, `200 {"expires_in": 100, "access_token": "`+token+`"}`)
+		answer := cmp.Or(w.answer, fmt.Sprintf(`200 {"expires_in": %d, "access_token": %q}`, w.lifetime/time.Second, token))
+		if r.Header["Authorization"] == nil {
+			answer = cmp.Or(w.formAnswer, answer)
+		}
+		maps.Copy(out.Header(), w.header)
 		_, _ = fmt.Sscan(answer, &status)
 		out.WriteHeader(status)
 		_, _ = out.WriteString(answer[4:])
-	case r.URL.Path == "/private" || !time.Now().Before(w.valid[token]):
+	case strings.HasPrefix(r.URL.Path, "/private") || w.refusesAll || !time.Now().Before(w.valid[token]):
 		w.refusals++
 		if r.URL.Path == "/grpc" {
 			out.Header().Set("Grpc-Status", "16")
 		} else {
 			out.WriteHeader(http.StatusUnauthorized)
 		}
+	case strings.HasPrefix(r.URL.Path, "/scoped") && !w.hasScope(token):
+		out.Header().Set("WWW-Authenticate", `Bearer error="insufficient_scope", scope="read"`)
+		out.WriteHeader(http.StatusForbidden)
 	case r.Body != nil:
 		_, _ = io.Copy(out, r.Body)
 	}
 	resp := out.Result()
 	resp.Request = r
 	return resp, nil
+}
+
+func (w *oauthWorld) hasScope(token string) bool {
+	var number int
+	_, _ = fmt.Sscanf(token, "token-%d", &number)
+	return number >= w.minScoped
 }
 
 func (w *oauthWorld) get(path string) (int, error) {
@@ -150,7 +169,7 @@ func TestRejectedTokenIsReplacedOnce(t *testing.T) {
 		w.burst("/", http.StatusOK)
 		w.wantRequests(2)
 		// A 401 for the old token may arrive after its replacement.
-		if !w.f.secrets["token"].tokens.replace(w.Context(), "token-1") {
+		if !w.f.secrets["token"].tokens.replace(w.Context(), "token-1", verdict{request: 2}) {
 			w.Error("a late request is not repeated")
 		}
 		w.wantRequests(2)
@@ -173,10 +192,10 @@ func TestOriginThatRejectsEveryTokenCausesFewRenewals(t *testing.T) {
 		for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(time.Second) {
 			w.burst("/private", http.StatusUnauthorized)
 		}
-		w.wantRequests(1 + rejectionBurst + 5)
+		w.wantRequests(1 + futileForRefusing)
 		w.change(func() { w.answer = "503 down" })
-		time.Sleep(rejectionInterval)
-		w.burst("/private", http.StatusUnauthorized)
+		w.burst("/private/other", http.StatusUnauthorized)
+		w.wantRequests(2 + futileForRefusing)
 		w.burst("/", http.StatusOK) // with the token that was kept
 	})
 }
@@ -276,7 +295,7 @@ func TestForwardMasksTokensThatArriveDuringAResponse(t *testing.T) {
 		renew := func() {
 			time.Sleep(rejectionInterval)
 			current, _ := w.f.headersToForward(w.Context())
-			current.sent.replaceTokens(w.Context())
+			current.sent.reviewTokens(w.Context(), FetchRequest{URL: time.Now().String()}, FetchResponse{Status: http.StatusUnauthorized}, 1)
 		}
 		body, origin := io.Pipe()
 		resp := &http.Response{Body: body, Trailer: http.Header{"Echo": {"token-4"}}}

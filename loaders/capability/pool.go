@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/net/http2"
+
 	"github.com/cocache/cocache/internal/net/http1"
 	"github.com/cocache/cocache/internal/net/httpfield"
 )
@@ -69,6 +71,7 @@ type generation struct {
 	regular, shortLived *http.Transport
 	http2               sync.Map        // set of hosts that use HTTP/2, which tells whether a request was processed
 	http1               *http.Transport // like shortLived, but never uses HTTP/2; see needsHTTP1
+	http1Only           sync.Map        // set of hosts that have answered HTTP_1_1_REQUIRED
 	grpc                *http.Transport // like regular, but sends no pings: a gRPC server disconnects after a few
 	cleartextGRPC       *http.Transport // like grpc, but without TLS
 	simple              *http1.Client   // replaces regular for the requests that it can send
@@ -128,10 +131,22 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 	}
 	start := time.Now()
 	resp, reused, err := p.send(ctx, g, req)
+	if err != nil && requiresHTTP1(err) && hasClientCertificate(g.tls) {
+		g.http1Only.Store(req.URL.Host, nil)
+		if again := repetitionOf(ctx, req); again != nil {
+			resp, reused, err = p.send(ctx, g, again)
+		}
+	}
 	if err != nil && reused && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(context.Cause(ctx), context.DeadlineExceeded) || time.Since(start) >= stallTime) {
 		p.reset(g)
 	}
 	return resp, err
+}
+
+// requiresHTTP1 reports that an origin has refused a request unprocessed, as it does to ask for a client certificate.
+func requiresHTTP1(err error) bool {
+	reset, ok := errors.AsType[http2.StreamError](err)
+	return ok && reset.Code == http2.ErrCodeHTTP11Required
 }
 
 // send chooses the transport for req. It also reports whether req got a connection that was open already.
@@ -218,6 +233,9 @@ func (p *pool) close() {
 }
 
 func (g *generation) transportFor(req *http.Request) *http.Transport {
+	if _, ok := g.http1Only.Load(req.URL.Host); ok {
+		return g.http1
+	}
 	switch req.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return g.regular

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -167,8 +168,8 @@ func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, sentSe
 	return h, inParams, b.echoes.note(inParams)
 }
 
-// send fills in the secrets of one hop's headers, and makes the round trip. After a 401, it does that once more
-// if there is a new OAuth token.
+// send fills in the secrets of one hop's headers, and makes the round trip. It does that once more
+// if an OAuth token was refused and replaced.
 func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, inParams sentSecrets) (FetchResponse, *hop, error) {
 	for attempt := 1; ; attempt++ {
 		header, sent, err := b.f.expand(ctx, h)
@@ -186,7 +187,7 @@ func (b *FetchBudget) send(ctx context.Context, h *hop, mode Redirect, inParams 
 		}
 		b.f.warnUnexpanded(ctx, h, header)
 		resp, next, err := b.roundTrip(ctx, h, header, mode, inParams)
-		if !isUnauthenticated(resp.Status, resp.Trailer) || attempt > 1 || !sent.replaceTokens(ctx) {
+		if err != nil || !sent.reviewTokens(ctx, FetchRequest{Method: h.method, URL: h.url, Body: h.body}, resp, attempt) {
 			return resp, next, err
 		}
 	}
@@ -246,13 +247,14 @@ func (f *Fetcher) advise(err error, h *hop) error {
 	if f.underPlan {
 		ca, certificate = "ca", "cert"
 	}
-	needsCertificate := strings.Contains(err.Error(), "tls: certificate required") // crypto/tls does not export its alerts
+	needsCertificate := strings.Contains(err.Error(), "tls: certificate required") || strings.Contains(err.Error(), "tls: no renegotiation") // alerts are not exported
+	alert, isOpError := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("%w; set loader.fetch.tls.%s to trust a private CA", err, ca)
-	case needsCertificate && f.pool.tls != nil && len(f.pool.tls.current().Certificates) > 0:
-		return fmt.Errorf("%w; the client certificate is not from an authority that the origin names, or lacks its intermediate certificates", err)
-	case needsCertificate:
+	case isOpError && alert.Op == "remote error" && hasClientCertificate(f.pool.tls.current()):
+		return fmt.Errorf("%w; check that the origin trusts the client certificate, and that this has its intermediate certificates", err)
+	case needsCertificate, requiresHTTP1(err) && !hasClientCertificate(f.pool.tls.current()):
 		return fmt.Errorf("%w; set loader.fetch.tls.%s to a client certificate from an authority that the origin trusts", err, certificate)
 	case h.origin.scheme == "http" && httpfield.IsGRPC(h.header) && !h.needsH2C():
 		return fmt.Errorf("%w; a gRPC call needs the header te: trailers", err)

@@ -27,6 +27,9 @@ type FetchTLS struct {
 	CertFile, KeyFile string
 	// Secrets adds authorities, or replaces the client certificate.
 	Secrets TLSSecrets
+	// MaxVersion is "1.2" for origins that ask for the client certificate after the handshake, which
+	// crypto/tls does not support in TLS 1.3. Any other value allows both versions.
+	MaxVersion string
 }
 
 // tlsFiles keeps a TLS configuration up to date with its files.
@@ -114,6 +117,9 @@ func (f *tlsFiles) load() error {
 
 func (f *tlsFiles) parse(ca, cert, key []byte) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if f.paths.MaxVersion == "1.2" {
+		config.MaxVersion = tls.VersionTLS12
+	}
 	if f.paths.CAFile != "" || f.fromSecrets.authorities != nil {
 		roots, err := x509.SystemCertPool()
 		if err != nil { // the private CA is usable without system roots
@@ -136,5 +142,12 @@ func (f *tlsFiles) parse(ca, cert, key []byte) (*tls.Config, error) {
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
+	if hasClientCertificate(config) {
+		// An origin may ask again for each protected path, and may know more authorities than it names.
+		config.Renegotiation = tls.RenegotiateFreelyAsClient
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &config.Certificates[0], nil }
+	}
 	return config, nil
 }
+
+func hasClientCertificate(c *tls.Config) bool { return c != nil && len(c.Certificates) > 0 }

@@ -21,7 +21,7 @@ var namespaceFields = allow(`
 	loader.wasm.abi loader.wasm.entry loader.wasm.isolation loader.wasm.max-fuel
 	loader.secrets.*.expose loader.secrets.*.mask loader.secrets.*.origins loader.secrets.*.params
 	loader.secrets.*.oauth.token-url loader.secrets.*.oauth.client-id loader.secrets.*.oauth.client-secret
-	loader.secrets.*.oauth.scopes loader.secrets.*.oauth.params.* loader.fetch.tls.ca loader.fetch.tls.cert loader.fetch.tls.key
+	loader.secrets.*.oauth.scopes loader.secrets.*.oauth.params.* loader.fetch.tls.ca loader.fetch.tls.cert loader.fetch.tls.key loader.fetch.tls.max-version
 	loader.limits.timeout loader.limits.max-memory loader.limits.max-instances loader.limits.max-output-bytes
 	loader.limits.max-http-requests loader.limits.max-http-bytes
 	loader.sql.query loader.sql.result loader.sql.key loader.sql.tags loader.sql.batch-query

@@ -126,6 +126,15 @@ func testOAuth(t *testing.T, start starter, module string) {
 		}
 	}
 
+	before := p.requests.Load()
+	s.Must(t, "POST /admin/v1/reload", "")
+	servicetest.Eventually(t, "a reload renews each namespace's token", func() bool {
+		for _, engine := range engines {
+			miss(shop, engine)
+		}
+		return p.requests.Load() == before+int64(len(engines))
+	})
+
 	brief := newTenant("brief", "2s")
 	var readers sync.WaitGroup
 	enough := p.requests.Load() + 4*int64(len(engines))

@@ -49,6 +49,7 @@ func TestOrigins(t *testing.T) {
 	}
 	for name, test := range map[string]func(*testing.T, starter, string){
 		"OAuth": testOAuth, "certificates": testCertificates, "echoes": testEchoes, "scripts": testScriptRequests,
+		"Apache": testApache,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

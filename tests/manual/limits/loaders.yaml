@@ -101,10 +101,18 @@ limits:
     unit: bytes
     scope: secret
     beyond: Requests that need the token fail. So do those with a token of fewer than six bytes.
-  - name: Renewals of an OAuth token in a row after a 401
+  - name: Renewals of an OAuth token in a row that help after a 401
     constant: loaders/capability.rejectionBurst
     scope: secret, namespace and instance
     beyond: The loader gets the 401. One more renewal is allowed every 10 s.
+  - name: Futile renewals of an OAuth token in a row
+    constant: loaders/capability.futileForAccepting
+    scope: secret, namespace and instance
+    beyond: The loader gets the refusal. One more is allowed every 90 minutes. [Most causes have a lower limit](loaders.md#renewals-of-oauth-tokens).
+  - name: Wait for the `Retry-After` of a token URL
+    constant: loaders/capability.maxRetryAfter
+    scope: secret, namespace and instance
+    beyond: The next load that needs a token asks again.
   - name: Window of a zstd response
     constant: loaders/internal/contentcoding.maxZstdWindow
     unit: bytes

@@ -163,6 +163,9 @@ func (r *Reloader) reloadLocked(ctx context.Context, dryRun bool) (admin.Reloade
 		log.Info("reload canceled because the service is shutting down")
 		return done, err
 	}
+	if err == nil {
+		r.opts.Loaders.Reloads.Add(1)
+	}
 	r.ReportReady()
 	r.last.Store(&Attempt{time.Now(), err})
 	const failed = "reload failed; the previous configuration stays active"
