@@ -415,7 +415,7 @@ namespaces:                                  # namespaces by name; required unle
         ## maximum concurrent calls; default: 256, or fewer if they need more than 8 times max-memory
         # max-instances: 8
         max-output-bytes: 8MiB               # maximum size of a call's result
-        max-http-requests: 16                # maximum HTTP requests per call; does not apply to process plug-ins
+        max-http-requests: 64                # maximum HTTP requests per call; does not apply to process plug-ins
         ## maximum total size of HTTP response bodies per call; does not apply to process plug-ins
         max-http-bytes: 8MiB
     # invalidate-on:                         # PostgreSQL tables whose changes invalidate entries

@@ -49,7 +49,7 @@ func TestFull(t *testing.T) {
 	settings := map[string]string{"table": "any", "schema": "public"}
 	secrets := map[string]Secret{"common": {Value: "30"}}
 	trusted := LoaderLimits{
-		Timeout: 2 * time.Second, MaxInstances: 2, MaxOutputBytes: 8 << 20, MaxHTTPRequests: 16, MaxHTTPBytes: 8 << 20,
+		Timeout: 2 * time.Second, MaxInstances: 2, MaxOutputBytes: 8 << 20, MaxHTTPRequests: 64, MaxHTTPBytes: 8 << 20,
 	}
 	confined := trusted
 	confined.Timeout, confined.MaxMemory = time.Second, 8<<30
@@ -95,7 +95,7 @@ func TestFull(t *testing.T) {
 			{Name: "price-of-flag", Policy: view, CacheControl: "max-age=1", Join: &Join{Left: "flags", Right: "prices", Script: &Loader{
 				Engine: JS, File: "testdata/good/users.js", Name: "users.js", Source: script, SHA256: files.Sum(script), Isolation: "process",
 				Limits: LoaderLimits{Timeout: 2 * time.Second, MaxMemory: 64 << 20, MaxOutputBytes: 8 << 20,
-					MaxHTTPRequests: 16, MaxHTTPBytes: 8 << 20},
+					MaxHTTPRequests: 64, MaxHTTPBytes: 8 << 20},
 				At: Fault{File: "testdata/good/full.yaml", Line: 106, Column: 7, Path: "namespaces.price-of-flag.on.js",
 					Excerpt: "        js: { file: users.js }\n        ^"},
 			}}},

@@ -14,7 +14,7 @@ import (
 
 func newLoader() *Loader {
 	return &Loader{source: engines.New(), Limits: LoaderLimits{
-		MaxMemory: 64 << 20, MaxOutputBytes: 8 << 20, MaxHTTPRequests: 16, MaxHTTPBytes: 8 << 20,
+		MaxMemory: 64 << 20, MaxOutputBytes: 8 << 20, MaxHTTPRequests: 64, MaxHTTPBytes: 8 << 20,
 	}}
 }
 

@@ -305,3 +305,23 @@ func readSample(c *Config, settings map[string]string, strict bool) (*Namespace,
 	own := c.ReadTenant(screen, plan.Parse([]byte("namespaces: {"+namespaces+"}"), r.Faults), nil)
 	return named(own.Namespaces, "a"), r.Err()
 }
+
+func TestDefaultRequestsFitThePlan(t *testing.T) {
+	t.Parallel()
+	const sixteen = "{loader: {limits: {max-http-requests: 16}}}"
+	for _, c := range []struct{ plan, limits, want string }{
+		{"", "", "64"},
+		{"", "max-http-requests: 64", "64"},
+		{"", "max-http-requests: 16", "16"},
+		{"max: " + sixteen, "", "16"},
+		{"defaults: " + sixteen, "", "16"},
+	} {
+		for _, strict := range []bool{true, false} {
+			own, err := readWithDatabase(t, c.plan, "a: {loader: {deployable: true, limits: {"+c.limits+"}}}", strict)
+			if err != nil {
+				t.Fatalf("%+v (new: %t): %v", c, strict, err)
+			}
+			wantValues(t, own, "a.loader.limits.max-http-requests="+c.want)
+		}
+	}
+}

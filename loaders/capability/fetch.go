@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	defaultMaxRequests = 16
+	defaultMaxRequests = 64
 	defaultMaxBytes    = 8 << 20
 	maxRedirects       = 10
 	maxHeaderBytes     = 256 << 10

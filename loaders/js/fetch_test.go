@@ -104,6 +104,28 @@ func TestFetchFailures(t *testing.T) {
 	}
 }
 
+// No other limit holds back the default number of requests: the server answers only once all of them are there.
+func TestDefaultRequestsRunAtOnce(t *testing.T) {
+	var arrived sync.WaitGroup
+	arrived.Add(64)
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		arrived.Done()
+		arrived.Wait()
+		_, _ = io.WriteString(w, strings.Repeat("x", 20000))
+	}))
+	t.Cleanup(origin.Close)
+	f, err := capability.NewFetcher(capability.FetchConfig{Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = f.Close() })
+	l := open(t, js.Spec{Name: "a.js", Timeout: 20 * time.Second, Capabilities: capability.Set{Fetch: f}, Source: []byte(`export async function load(url) {
+		const texts = await Promise.all(Array.from({ length: 64 }, async () => (await fetch(url)).text()))
+		return texts.join("").length
+	}`)})
+	expectLoad(t, l, origin.URL, "1280000")
+}
+
 // TestFetchSideBySide: the server answers only once both requests are there.
 func TestFetchSideBySide(t *testing.T) {
 	var both sync.WaitGroup

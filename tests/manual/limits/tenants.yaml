@@ -135,9 +135,9 @@ limits:
     scope: namespace
     beyond: 422 `invalid-definition`
   - name: A tenant's `loader.limits.max-http-requests`, unless its plan sets a maximum or a higher default
-    value: "16"
+    value: "64"
     source: host/internal/plan/maximums.go
-    text: "max-http-requests: 16"
+    text: "max-http-requests: 64"
     scope: namespace
     beyond: 422 `invalid-definition`
   - name: Size of a definition, as it is sent and as JSON
