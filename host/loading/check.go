@@ -89,6 +89,7 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 // try loads keys, and checks that the cache would accept the results.
 func (s *Source) try(ctx context.Context, keys []string) error {
 	report, recorded := trial.From(ctx), s.log.Record()
+	report.Timeout = s.of.Code().Limits.Timeout
 	log := func() (lines []trial.Line) {
 		for _, e := range recorded() {
 			line := trial.Line{Text: e.Message}

@@ -20,7 +20,7 @@ func (shortLived) Load(context.Context, loader.Request) (loader.Result, error) {
 }
 
 func TestTrialRefusesWhatTheCacheWouldRefuse(t *testing.T) {
-	s := &Source{of: config.Namespace{Policy: policy.Default()}, calls: drain.NewGroup(), loader: shortLived{}}
+	s := &Source{of: config.Namespace{Policy: policy.Default(), Loader: &config.Loader{}}, calls: drain.NewGroup(), loader: shortLived{}}
 	if err := s.try(t.Context(), []string{"k"}); err == nil || !strings.Contains(err.Error(), "under 1ms") {
 		t.Errorf("got %v", err)
 	}

@@ -6,8 +6,10 @@ package trial
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/internal/verify"
@@ -43,7 +45,10 @@ type Report struct {
 	// Live is the loader to compare with, or nil.
 	Live loader.Loader
 
-	withValues bool
+	// Timeout is the new code's loader.limits.timeout.
+	Timeout time.Duration
+
+	withValues, warnedOfTime bool
 }
 
 type contextKey struct{}
@@ -66,22 +71,40 @@ func From(ctx context.Context) *Report {
 // Try loads a key, and fails if a read would count as failed. log returns the lines that
 // candidate has logged since it was last called.
 func (r *Report) Try(ctx context.Context, p policy.Policy, candidate loader.Loader, key string, log func() []Line) error {
+	began := time.Now()
 	loaded, err := load(ctx, p, candidate, key)
+	took := time.Since(began)
 	answer := answerUnder(p, key, loaded, err)
 	result := Result{Outcome: r.shown(answer), Log: log()}
 	if answer.HTTP != nil && answer.HTTP.Status >= 500 { // frameworks turn an exception into such a response
 		err = loader.Failf("the response has status %d", answer.HTTP.Status)
+	}
+	if err == nil && took > r.Timeout/2 && !r.warnedOfTime {
+		r.warnIfSlowAgain(ctx, p, candidate, key)
+		log() // the next key must not get these lines
 	}
 	if err == nil && r.Live != nil {
 		loaded, err := load(ctx, p, r.Live, key)
 		live := answerUnder(p, key, loaded, err)
 		result.Live, result.Differences = new(r.shown(live)), differences(p.Codec, answer, live)
 	}
-	if answer.Tags != nil && !p.Tags {
-		r.Warnings = []string{"the loader returns tags, but the namespace ignores them; set tags: true to invalidate by them"}
+	const ignoredTags = "the loader returns tags, but the namespace ignores them; set tags: true to invalidate by them"
+	if answer.Tags != nil && !p.Tags && !slices.Contains(r.Warnings, ignoredTags) {
+		r.Warnings = append(r.Warnings, ignoredTags)
 	}
 	r.Results = append(r.Results, result)
 	return err
+}
+
+// warnIfSlowAgain repeats a slow load, because the first may have included the start of a worker or an instance.
+func (r *Report) warnIfSlowAgain(ctx context.Context, p policy.Policy, candidate loader.Loader, key string) {
+	began := time.Now()
+	_, _ = load(ctx, p, candidate, key) // the first load has given the verdict
+	if took := time.Since(began); took > r.Timeout/2 {
+		r.warnedOfTime = true
+		r.Warnings = append(r.Warnings, fmt.Sprintf("loading %.64q takes %v, which is over half of loader.limits.timeout = %s, so reads "+
+			"may time out on a busy instance; raise the timeout, or make the loader faster", key, took.Round(time.Millisecond), policy.Text(r.Timeout)))
+	}
 }
 
 func load(ctx context.Context, p policy.Policy, l loader.Loader, key string) (loader.Result, error) {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -28,7 +29,7 @@ func compare(t *testing.T, withValues bool, candidate, live loader.Result) Resul
 		return func(context.Context, loader.Request) (loader.Result, error) { return r, nil }
 	}
 	_, report := Request(t.Context(), withValues)
-	report.Live = returning(live)
+	report.Live, report.Timeout = returning(live), time.Minute
 	if err := report.Try(t.Context(), policy.Default(), returning(candidate), "k", func() []Line { return nil }); err != nil {
 		t.Fatal(err)
 	}
@@ -59,5 +60,41 @@ func TestValuesAreWithheld(t *testing.T) {
 	text, err := json.Marshal(compare(t, false, response(t, "private", "X-Own", "private"), value(`"private"`)))
 	if err != nil || strings.Contains(string(text), "private") {
 		t.Errorf("got %s, %v", text, err)
+	}
+}
+
+func TestSlowLoadIsReportedUnlessItWasAColdStart(t *testing.T) {
+	const fast, half, slow = time.Millisecond, time.Second, 1100 * time.Millisecond
+	for name, c := range map[string]struct {
+		loads   []time.Duration // for the keys a and b
+		warning string
+	}{
+		"half of the timeout": {loads: []time.Duration{half, fast}},
+		"a cold start":        {loads: []time.Duration{slow, fast, fast}},
+		"both keys":           {[]time.Duration{slow, slow, slow}, `loading "a" takes 1.1s, which is over half of loader.limits.timeout = 2s`},
+		"the second key":      {[]time.Duration{fast, slow, slow}, `loading "b" takes 1.1s`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var lines []Line
+			candidate := loader.Func(func(context.Context, loader.Request) (loader.Result, error) {
+				time.Sleep(c.loads[0])
+				c.loads, lines = c.loads[1:], append(lines, Line{})
+				return loader.Result{Value: []byte("1"), Tags: []string{"ignored"}}, nil
+			})
+			log := func() (taken []Line) {
+				taken, lines = lines, nil
+				return taken
+			}
+			report := &Report{Timeout: 2 * time.Second}
+			for i, key := range []string{"a", "b"} {
+				if err := report.Try(t.Context(), policy.Default(), candidate, key, log); err != nil || len(report.Results[i].Log) != 1 {
+					t.Errorf("%s: got %+v, %v", name, report.Results[i], err)
+				}
+			}
+			got := strings.Join(report.Warnings, "\n")
+			if strings.Count(got, "tags: true") != 1 || !strings.Contains(got, c.warning) || strings.Count(got, "over half") != min(len(c.warning), 1) {
+				t.Errorf("%s: got %q, want the warning about tags and %q", name, got, c.warning)
+			}
+		})
 	}
 }
