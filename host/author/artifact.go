@@ -18,6 +18,7 @@ type Artifact struct {
 	Code        []byte
 	Warnings    []string
 	sources     []string // the files of a script, also if it could not be bundled
+	omittedMap  []byte   // the source map, if it did not fit into Code
 }
 
 // ReadArtifact reads a Wasm module, or bundles a script with its imports. It writes no file.
@@ -35,8 +36,9 @@ func ReadArtifact(file string, minify bool) (Artifact, error) {
 		return Artifact{ContentType: wasmType, Code: code}, nil
 	}
 	script, sources, warnings, err := guest.BundleSources(file, minify)
+	whole := script
 	if err == nil {
 		script, warnings, err = fitLimit(script, warnings, minify)
 	}
-	return Artifact{ContentType: scriptType, Code: script, Warnings: warnings, sources: sources}, err
+	return Artifact{ContentType: scriptType, Code: script, Warnings: warnings, sources: sources, omittedMap: whole[len(script):]}, err
 }

@@ -2,8 +2,10 @@ package author
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/cocache/cocache/host/config/files"
 )
@@ -25,6 +27,25 @@ func TestBuildRespectsScriptLimit(t *testing.T) {
 	}
 	if kept, err := os.ReadFile(b.File); err != nil || files.Sum(kept) != b.SHA256 {
 		t.Errorf("the failed build changed the previous bundle (%v)", err)
+	}
+}
+
+func TestWarningsKnowPackagesWhenTheSourceMapIsOmitted(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"a.js":                          {Data: []byte(`export { load } from "library"`)},
+		"node_modules/library/index.js": {Data: []byte(`export const load = () => document + "` + strings.Repeat("x", files.MaxScript-200) + `"`)},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(dir, "a.js")
+	artifact, err := ReadArtifact(file, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := artifact.CodeWarnings(file)
+	if len(got) != 2 || !strings.Contains(got[0], "source map was omitted") || !strings.Contains(got[1], "document (in library)") {
+		t.Errorf("got %q", got)
 	}
 }
 

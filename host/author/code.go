@@ -25,8 +25,9 @@ type code struct {
 	bundle  []byte   // replaces the script of section, unless it is nil
 	sources []string // the files of a script
 
-	warnings []string
-	refusal  error // why a script cannot be bundled
+	warnings   []string
+	omittedMap []byte // see Artifact
+	refusal    error  // why a script cannot be bundled
 }
 
 // readCode accepts what deploy accepts, and reads it in the same way. It also accepts what only a
@@ -61,7 +62,7 @@ func readCode(name string, stdin io.Reader) (code, error) {
 }
 
 func (c *code) setScript(a Artifact, bundleErr error) {
-	c.engine, c.sources, c.warnings = "js", a.sources, a.Warnings
+	c.engine, c.sources, c.warnings, c.omittedMap = "js", a.sources, a.Warnings, a.omittedMap
 	if bundleErr == nil {
 		// A configuration is too small for a bundle. The digest lets a reload see that it changed.
 		c.bundle, c.section = a.Code, tree{"inline": "// " + files.Sum(a.Code)}

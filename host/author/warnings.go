@@ -13,7 +13,7 @@ import (
 func (l *Loader) CodeWarnings() []string {
 	source := l.namespace.Loader
 	if l.file != nil && l.file.name != "-" {
-		return slices.Concat(l.file.warnings, codeWarnings(source.Engine, l.file.name, source.Name, source.Source))
+		return slices.Concat(l.file.warnings, codeWarnings(source.Engine, l.file.name, source.Name, slices.Concat(source.Source, l.file.omittedMap)))
 	}
 	return codeWarnings(source.Engine, source.File, source.Name, source.Source)
 }
@@ -24,7 +24,7 @@ func (a Artifact) CodeWarnings(file string) []string {
 	if a.ContentType == wasmType {
 		engine = config.Wasm
 	}
-	return slices.Concat(a.Warnings, codeWarnings(engine, file, file+" (bundled)", a.Code))
+	return slices.Concat(a.Warnings, codeWarnings(engine, file, file+" (bundled)", slices.Concat(a.Code, a.omittedMap)))
 }
 
 // ConfigWarnings is [Loader.CodeWarnings] for all loaders of a configuration. It reports each source once.

@@ -132,6 +132,9 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 			return nil, nil, fmt.Errorf("decode the bundler's metafile: %w", err)
 		}
 		out := meta.Outputs[options.Outfile]
+		if len(out.Exports) == 0 && slices.ContainsFunc(result.OutputFiles, func(f api.OutputFile) bool { return fetchListener().Match(f.Contents) }) {
+			return nil, nil, fmt.Errorf("bundle %s: the script has no exports, and %s", entry, serviceWorkerAdvice)
+		}
 		if len(out.Exports) == 0 { // the bundler has removed its load function as unused
 			return nil, nil, fmt.Errorf("bundle %s: the script has no exports; write: export default { load(key, ctx) { … } }", entry)
 		}

@@ -41,6 +41,7 @@ type Program struct {
 	platform *web.Platform
 
 	namesStandInHost bool // see Exports
+	hasFetchListener bool
 
 	directive   string // on fallbacks
 	gapWarnings *gapWarnings
@@ -81,7 +82,8 @@ func Compile(name string, source []byte) (*Program, error) {
 		return nil, err
 	}
 	expectsStandInHost := directive != useNoFallbacks && namesStandInHost(code) // release 0.5.0 had no such directive
-	return &Program{main: main, platform: platform, namesStandInHost: expectsStandInHost, directive: directive, gapWarnings: new(gapWarnings)}, nil
+	return &Program{main: main, platform: platform, namesStandInHost: expectsStandInHost, hasFetchListener: fetchListener().MatchString(code),
+		directive: directive, gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has

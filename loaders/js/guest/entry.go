@@ -119,6 +119,9 @@ func (r *run) find(exported, plain goja.Value) (entry, error) {
 			e.loadAll = method(o, "loadAll")
 		}
 	}
+	if e.load == nil && r.script.Program.hasFetchListener {
+		return e, loader.Failf("the script has no load function, and %s", serviceWorkerAdvice)
+	}
 	if e.load == nil {
 		return e, loader.Failf("the script has no load function; write: export default { load(key, ctx) { … } }, " +
 			"or export default { fetch(request, env) { … } }")

@@ -54,7 +54,7 @@ type gap struct {
 	message string
 }
 
-// gapWarnings limits the warnings of a script that has no directive.
+// gapWarnings limits the warnings of a script.
 type gapWarnings struct {
 	mu     sync.Mutex
 	since  time.Time // guarded by mu
@@ -78,14 +78,20 @@ func (w *gapWarnings) allow(message string) bool {
 // AllowsFallbacks reports whether the script may continue after a gap.
 func (h webHost) AllowsFallbacks() bool { return h.script.Program.directive != useNoFallbacks }
 
+// Warn logs that a result may be wrong, unless it has just done so or the script accepts fallbacks.
+func (h webHost) Warn(message string) {
+	message = loader.Clean(message)
+	if p := h.script.Program; p.directive != useFallbacks && p.gapWarnings.allow(message) {
+		h.host.Log(h.ctx, slog.LevelWarn, message)
+	}
+}
+
 // NoteGap records that the current call has hit a gap. It keeps the call's first one for each member and prober.
 func (h webHost) NoteGap(member, message string) {
 	message = loader.Clean(message)
 	if h.AllowsFallbacks() {
-		if p := h.script.Program; p.directive == "" && p.gapWarnings.allow(message) {
-			h.host.Log(h.ctx, slog.LevelWarn, loader.Clean(message+`. A script that continues without it may return a wrong `+
-				`result: begin it with "use no fallbacks" to fail such calls, or with "use fallbacks" to accept them`))
-		}
+		h.Warn(message + `. A script that continues without it may return a wrong ` +
+			`result: begin it with "use no fallbacks" to fail such calls, or with "use fallbacks" to accept them`)
 		return
 	}
 	prober := h.topLevelCallers()[0]

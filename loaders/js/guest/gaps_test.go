@@ -3,6 +3,7 @@ package guest_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -50,30 +51,32 @@ func expectResult(t *testing.T, source, want string) {
 
 func TestCaughtGapsFailTheCall(t *testing.T) {
 	for expression, name := range map[string]string{
-		`new Intl.NumberFormat("cs")`:                            `"cs"`,
-		`new Intl.ListFormat("xx")`:                              `"xx"`,
-		`new Intl.RelativeTimeFormat("en-u-nu-thai")`:            "numberingSystem",
-		`(1).toLocaleString("en", {notation: "compact"})`:        "compact",
-		`(1).toLocaleString("en", {style: "unit", unit: "day"})`: "unit",
-		`(1).toLocaleString("en", {roundingIncrement: 25})`:      "roundingIncrement",
-		`(10n ** 1000n).toLocaleString()`:                        "1000 digits",
-		`new Date().toLocaleString("en", {timeZone: "+05:30"})`:  "+05:30",
-		`Intl.DateTimeFormat("en", {dayPeriod: "long"})`:         "dayPeriod",
-		`Intl.DateTimeFormat("en", {fractionalSecondDigits: 1})`: "fractionalSecondDigits",
-		`"a".localeCompare("b", "en", {ignorePunctuation: 1})`:   "ignorePunctuation",
-		`new Intl.Locale("en").getCalendars()`:                   "Intl.Locale",
-		`new Intl.PluralRules().selectRange(1, 2)`:               "selectRange",
-		`new Intl.PluralRules().select(2 ** 53)`:                 "MAX_SAFE_INTEGER",
-		`Intl.Collator(Array(101).fill("en"))`:                   "100 entries",
-		`new Intl.Segmenter().segment("a")`:                      "Intl.Segmenter",
-		`Intl.supportedValuesOf("unit")`:                         "Intl.supportedValuesOf",
-		`Intl.DateTimeFormat().formatRange(0, 1)`:                "formatRange",
-		`node("util").inspect([new Map().keys()])`:               "util.inspect of Map Iterator",
-		`node("util").format("%o", new Headers())`:               "util.inspect of Headers",
-		`node("zlib").gzipSync("a")`:                             "zlib.gzipSync",
-		`node("crypto").createHash("ripemd160")`:                 "ripemd160",
-		`await crypto.subtle.digest("MD5", new Uint8Array(1))`:   "MD5",
-		`new RegExp("\\p{RGI_Emoji}", "v")`:                      "RGI_Emoji",
+		`new Intl.NumberFormat("cs")`:                                     `"cs"`,
+		`new Intl.DateTimeFormat("de-u-ca-iso8601")`:                      "iso8601",
+		`Intl.DateTimeFormat("en", {calendar: "iso8601", month: "long"})`: "iso8601",
+		`new Intl.ListFormat("xx")`:                                       `"xx"`,
+		`new Intl.RelativeTimeFormat("en-u-nu-thai")`:                     "numberingSystem",
+		`(1).toLocaleString("en", {notation: "compact"})`:                 "compact",
+		`(1).toLocaleString("en", {style: "unit", unit: "day"})`:          "unit",
+		`(1).toLocaleString("en", {roundingIncrement: 25})`:               "roundingIncrement",
+		`(10n ** 1000n).toLocaleString()`:                                 "1000 digits",
+		`new Date().toLocaleString("en", {timeZone: "+05:30"})`:           "+05:30",
+		`Intl.DateTimeFormat("en", {dayPeriod: "long"})`:                  "dayPeriod",
+		`Intl.DateTimeFormat("en", {fractionalSecondDigits: 1})`:          "fractionalSecondDigits",
+		`"a".localeCompare("b", "en", {ignorePunctuation: 1})`:            "ignorePunctuation",
+		`new Intl.Locale("en").getCalendars()`:                            "Intl.Locale",
+		`new Intl.PluralRules().selectRange(1, 2)`:                        "selectRange",
+		`new Intl.PluralRules().select(2 ** 53)`:                          "MAX_SAFE_INTEGER",
+		`Intl.Collator(Array(101).fill("en"))`:                            "100 entries",
+		`new Intl.Segmenter().segment("a")`:                               "Intl.Segmenter",
+		`Intl.supportedValuesOf("unit")`:                                  "Intl.supportedValuesOf",
+		`Intl.DateTimeFormat().formatRange(0, 1)`:                         "formatRange",
+		`node("util").inspect([new Map().keys()])`:                        "util.inspect of Map Iterator",
+		`node("util").format("%o", new Headers())`:                        "util.inspect of Headers",
+		`node("zlib").gzipSync("a")`:                                      "zlib.gzipSync",
+		`node("crypto").createHash("ripemd160")`:                          "ripemd160",
+		`await crypto.subtle.digest("MD5", new Uint8Array(1))`:            "MD5",
+		`new RegExp("\\p{RGI_Emoji}", "v")`:                               "RGI_Emoji",
 
 		`node("crypto").createHash("md5").write("a")`:                                         "Hash as a stream",
 		`node("crypto").createPublicKey({format: "jwk", key: {kty: "EC", crv: "secp256k1"}})`: "secp256k1",
@@ -255,5 +258,70 @@ func TestCallOfAbsentImportNamesIt(t *testing.T) {
 		if !strings.Contains(got, "memoryUsage") || !strings.Contains(got, "a.js:2:") {
 			t.Errorf("got %q, want an error with the function's name and the call's position", got)
 		}
+	}
+}
+
+func TestReadingCFWarnsOnceAndNeverFails(t *testing.T) {
+	const source = `export default { fetch(request) {
+		request.cf.own = 1
+		const { cf } = new Request(request)
+		return new Response([cf.country ?? "US", request.cf.country, cf.own, JSON.stringify(structuredClone(cf)), cf.then].join())
+	} }`
+	for directive, want := range map[string]int{"": 1, strict: 1, `"use fallbacks";`: 0} {
+		program, err := guest.Compile("a.js", []byte(directive+source))
+		if err != nil {
+			t.Fatal(err)
+		}
+		host := &cannedHost{}
+		for range 2 {
+			if got := loadValue(t, &guest.Script{Program: program, MaxOutput: 1 << 20}, host, "/"); !strings.Contains(got, `US,,1,{"own":1},`) {
+				t.Errorf("directive %q: got %q", directive, got)
+			}
+		}
+		if len(host.lines) != want || want > 0 && !strings.Contains(host.lines[0], "request.cf.country") {
+			t.Errorf("directive %q: log = %q, want %d warnings", directive, host.lines, want)
+		}
+	}
+}
+
+func TestServiceWorkerSyntaxIsNamed(t *testing.T) {
+	const listener = `addEventListener('fetch', (event) => event.respondWith(new Response("hi")));`
+	const guarded = `if (typeof addEventListener === "function") ` + listener
+	for source, isNamed := range map[string]bool{
+		listener:                                true,
+		"self." + listener:                      true,
+		guarded:                                 true,
+		`addEventListener("message", () => {})`: false,
+		`throw new Error("unrelated");` + listener:   false,
+		guarded + `function load() { return "ran" }`: false,
+	} {
+		got := resultOf(t, source)
+		if isNamed != (strings.Contains(got, "service worker syntax") && strings.Contains(got, "export default { fetch")) {
+			t.Errorf("%s: got %q", source, got)
+		}
+	}
+	expectResult(t, guarded+`function load() { return "ran" }`, "ran")
+}
+
+func TestComputedImportWithCommentsIsNoUseOfRequire(t *testing.T) {
+	const source = "export const load = (key) => import(/* a */ // b\nkey).catch((e) => e.message)"
+	expectResult(t, source, "import k: a loader is one file, and a computed import() cannot be bundled")
+	if got, err := guest.UndefinedGlobals("a.js", []byte(source)); err != nil || len(got) > 0 {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+func TestWarningsAboutPackagesTakeOneLine(t *testing.T) {
+	bundle := bundleWithLibrary(t, `import { f } from "library"; export const load = () => f(window)`,
+		"export const f = () => [window, document,\nWebAssembly, new Intl.Segmenter(), document]", false)
+	got, err := guest.UndefinedGlobals("bundle.js", []byte(bundle))
+	want := []string{
+		"node_modules/library/index.js:2:1: global WebAssembly is not defined",
+		"node_modules/library/index.js:2:18: Intl.Segmenter is not supported",
+		"a.js:1:58: global window is not defined",
+		"packages use undefined globals, often in code for other platforms: document, window (in library)",
+	}
+	if err != nil || !slices.EqualFunc(got, want, strings.HasPrefix) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }

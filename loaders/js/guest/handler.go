@@ -17,6 +17,12 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
+// serviceWorkerAdvice is for a script that has failed, and that matches fetchListener.
+const serviceWorkerAdvice = `the service worker syntax, addEventListener("fetch", …), is unsupported; ` +
+	"write: export default { fetch(request, env, ctx) { … } }"
+
+var fetchListener = lazy.Regexp(`addEventListener\(\s*["\x60]fetch["\x60]`) // in esbuild's output
+
 func handlerEntry(app *goja.Object) entry {
 	return entry{this: app, load: method(app, "fetch"), handler: true}
 }

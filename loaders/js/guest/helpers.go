@@ -41,8 +41,8 @@ func withoutHelpers(code string) string {
 	return code
 }
 
-// dynamicImport matches the start of what esbuild makes of an import() whose argument is computed.
-var dynamicImport = lazy.Regexp(`(Promise\.resolve\(\)\.then\(\(\) => __toESM\d*\()(__)?require\d*\(`)
+// dynamicImport matches the start of what esbuild makes of an import() whose argument is computed, and may have comments.
+var dynamicImport = lazy.Regexp(`(Promise\.resolve\(\)\.then\(\(\) => (?:\(\s*(?:(?://.*|/\*(?s:.*?)\*/)\s*)+)?__toESM\d*\()(__)?require\d*\(`)
 
 // rejectDynamicImports makes such an import fail when it runs. Libraries use them to probe for a runtime's own modules.
 func rejectDynamicImports(code string) string {

@@ -74,7 +74,11 @@ func (r *run) thrown(v goja.Value) error {
 	}
 	e := loader.Failf("")
 	err := r.try(func() error {
-		e.Message = loader.Clean(r.message(v))
+		message := r.message(v)
+		if r.script.Program.hasFetchListener && r.exports.load == nil && strings.Contains(message, "addEventListener") {
+			message += "; " + serviceWorkerAdvice // the top level has called it on the global object, under any name
+		}
+		e.Message = loader.Clean(message)
 		return nil
 	})
 	if err == nil {

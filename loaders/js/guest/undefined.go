@@ -31,6 +31,10 @@ var alternatives = map[string]string{
 	"window":         "; use globalThis",
 }
 
+// workersGlobals are those that workerd has and cocache lacks, apart from Intl's members and the classes of its events.
+var workersGlobals = strings.Fields(`Atomics Cache CacheStorage CloseEvent EventSource FixedLengthStream HTMLRewriter
+	IdentityTransformStream PerformanceObserver SharedArrayBuffer WebAssembly WebSocketPair dispatchEvent global scheduler`)
+
 // missingMember returns the name of an expression such as `Intl.Segmenter`, which is then treated
 // like a global variable.
 func missingMember(node any) string {
@@ -45,7 +49,8 @@ func missingMember(node any) string {
 
 // UndefinedGlobals returns a warning for each global variable that a script uses and that
 // does not exist, once per source file. It skips variables that the script assigns, those
-// that the same file tests for, and code that is conditional on such a test.
+// that the same file tests for, and code that is conditional on such a test. One line sums up
+// the packages' uses of globals that Workers also lack.
 func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	language, err := languageOf(name)
 	if err != nil {
@@ -71,7 +76,7 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	}
 	syntaxtree.Inspect(tree.Body, s.collectDeclarations)
 	syntaxtree.Inspect(tree.Body, s.collectUses)
-	return s.warnings(), nil
+	return s.warnings(isBundle(source, false)), nil
 }
 
 // globalScan finds free variables without tracking scopes: esbuild has renamed every local
@@ -217,12 +222,12 @@ func (s *globalScan) position(n ast.Node) file.Position {
 	return at
 }
 
-func (s *globalScan) warnings() []string {
+func (s *globalScan) warnings(isBundled bool) []string {
 	// The global object inherits from Object.prototype, and frameworks name addEventListener for service workers.
 	for _, name := range append(web.Globals(), "toString", "hasOwnProperty", "valueOf", "addEventListener") {
 		s.declared[name] = true
 	}
-	var lines []string
+	var lines, summedNames, packages []string
 	for _, use := range s.uses {
 		name := use.Name.String()
 		if s.declared[name] {
@@ -232,11 +237,26 @@ func (s *globalScan) warnings() []string {
 		if v := (fileVariable{at.Filename, name}); !s.silenced[v] {
 			s.silenced[v] = true
 			problem := "global " + name + " is not defined" + alternatives[name]
-			if strings.HasPrefix(name, "Intl.") {
+			switch dir := packageDir().FindString(at.Filename); {
+			case strings.HasPrefix(name, "Intl."):
 				problem = name + " is not supported"
+			case dir != "" && !slices.Contains(workersGlobals, name) && name != "React": // checkJSXRuntime looks for React
+				pkg := strings.TrimSuffix(dir[strings.LastIndex(dir, "node_modules/")+len("node_modules/"):], "/")
+				summedNames, packages = append(summedNames, name), append(packages, pkg)
+				continue
+			case name == "require" && isBundled:
+				problem = "a computed require() cannot be bundled, and fails if it runs; name the module with a string literal"
 			}
 			lines = append(lines, loader.Clean(fmt.Sprintf("%s: %s", at, problem)))
 		}
 	}
-	return truncateDiagnostics(lines)
+	lines = truncateDiagnostics(lines)
+	if len(packages) > 0 {
+		list := func(items []string) string {
+			return strings.Join(slices.Compact(slices.Sorted(slices.Values(items))), ", ")
+		}
+		lines = append(lines, loader.Clean(fmt.Sprintf("packages use undefined globals, often in code for other platforms: %s (in %s)",
+			list(summedNames), list(packages))))
+	}
+	return lines
 }

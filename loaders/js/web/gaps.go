@@ -14,6 +14,7 @@ import (
 type gapHost interface {
 	NoteGap(member, message string)
 	NotePolyfill(member string)
+	Warn(message string)
 	AllowsFallbacks() bool
 }
 
@@ -22,6 +23,7 @@ type ignoredGaps struct{}
 
 func (ignoredGaps) NoteGap(_, _ string)   {}
 func (ignoredGaps) NotePolyfill(string)   {}
+func (ignoredGaps) Warn(string)           {}
 func (ignoredGaps) AllowsFallbacks() bool { return true }
 
 func (r *Realm) gaps() gapHost {

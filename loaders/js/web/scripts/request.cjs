@@ -3,6 +3,7 @@
  * @type {{
  *   send(url: string, init: object, fromContext: boolean): {response: Promise<InstanceType<typeof Body>>, cancel(): void},
  *   checkIntegrity(body: ArrayBuffer | undefined, metadata: string): void,
+ *   warn(message: string): void,
  * }}
  */
 const native = require("native");
@@ -105,14 +106,14 @@ class Request extends Body {
     const options = mergeOptions(source ? source.#options : defaults, init);
     const { body, signal = source && source.#signal } = init;
     if (signal != null && typeof signal.addEventListener !== "function") throw new TypeError("Request: signal must be an AbortSignal");
-    const headers = new Headers(init.headers === undefined ? source?.headers : init.headers);
+    const headers = new Headers(init.headers === undefined ? source && Reflect.get(Body.prototype, "headers", source) : init.headers);
     if (["GET", "HEAD"].includes(options.method) && (body != null || source && !isNull(contentOf(source)))) {
       throw new TypeError(`Request: a ${options.method} request cannot have a body`);
     }
     super(init[clonedContent] ?? (source && body == null ? move(source) : extractBody(body, init)), headers);
     this.#url = url;
     this.#options = options;
-    this.#keepalive = Boolean(init.keepalive ?? source?.keepalive);
+    this.#keepalive = Boolean(init.keepalive ?? (source && source.#keepalive));
     this.#signal = signal;
     const cf = Reflect.get(init, "cf") ?? (source && Reflect.get(source, "cf"));
     if (cf !== undefined) Reflect.set(this, "cf", cf);
@@ -201,15 +202,27 @@ async function fetch(input, init, fromContext) {
   return response;
 }
 
+/** @type {ProxyHandler<object>} for the prototype of cf, because structuredClone refuses a proxy itself */
+const warnOfMissing = {
+  get(target, name, receiver) {
+    if (typeof name === "string" && name !== "then" && !(name in target)) {
+      native.warn(`request.cf.${name} is undefined, because clients share a cached response; if the result depends on it, ` +
+        'read a header that the route lists in loader-headers, or else begin the script with "use fallbacks"');
+    }
+    return Reflect.get(target, name, receiver);
+  },
+};
+
 /**
  * Returns the request of a fetch handler. As on Cloudflare Workers, forwarding it passes redirects on to the client.
- * Nothing is known of the client's location, so cf is empty.
+ * cf is empty, because all that the service could put there describes one client, and is not part of the entry's key.
  * @param {string} url
  * @param {string} host
  * @param {Record<string, string>} headers
  */
 function incoming(url, host, headers) {
-  const init = { [parsedURL]: url, headers: { ...headers, host }, redirect: /** @type {const} */ ("manual"), cf: {} };
+  const cf = Object.create(new Proxy({}, warnOfMissing));
+  const init = { [parsedURL]: url, headers: { ...headers, host }, redirect: /** @type {const} */ ("manual"), cf };
   return new Request(url, init);
 }
 
