@@ -3,6 +3,7 @@ package webcrypto
 // This file reads and writes asymmetric keys in the formats of Node's crypto module.
 
 import (
+	"bytes"
 	"crypto/ecdh"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -80,7 +81,7 @@ func parsePEM(text []byte, private bool) (*Key, error) {
 		return nil, fmt.Errorf("the PEM text has %d bytes; the limit is %d", len(text), maxPEMBytes)
 	}
 	var blocks []*pem.Block
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))); block != nil; block, rest = pem.Decode(rest) {
 		blocks = append(blocks, block)
 	}
 	for _, label := range []string{"PUBLIC KEY", "RSA PUBLIC KEY", "CERTIFICATE"} {
@@ -103,6 +104,9 @@ func parseBlock(block *pem.Block) (*Key, error) {
 	}
 	for _, t := range derTypes {
 		if t.label == block.Type {
+			if k, err := parseDER(x509.ParsePKCS8PrivateKey, block.Bytes); err == nil && t.private {
+				return k, nil // OpenSSL also reads PKCS #8 under an algorithm's own label
+			}
 			return parseDER(t.parse, block.Bytes)
 		}
 	}

@@ -56,7 +56,8 @@ func NewDateTimeFormat(requested []string, options Options, defaults Defaults) (
 		return nil, err
 	}
 	f := &DateTimeFormat{data: dataOf(r.tag)(), zone: time.UTC}
-	r.fixedOrExtension("calendar", "ca", "gregory")
+	calendar := r.choice("calendar", cmp.Or(r.tag.TypeForKey("ca"), "gregory"), "gregory", "iso8601")
+	r.resolve("calendar", calendar)
 	r.fixedOrExtension("numberingSystem", "nu", "latn")
 	r.choice("formatMatcher", "", "basic", "best fit")
 	r.reject("dayPeriod")
@@ -70,8 +71,13 @@ func NewDateTimeFormat(requested []string, options Options, defaults Defaults) (
 
 	fields := readDateFields(r)
 	dateStyle, timeStyle := r.choice("dateStyle", "", dateStyles...), r.choice("timeStyle", "", dateStyles...)
-	switch {
-	case dateStyle == "" && timeStyle == "":
+	switch hasStyle := dateStyle != "" || timeStyle != ""; {
+	case calendar == "iso8601":
+		fields.fillDefaults(defaults)
+		if hasStyle || !f.useISOFields(r, fields) {
+			r.fail(Unsupported(errors.New("option calendar: iso8601 is unsupported with this locale or these fields; use gregory")))
+		}
+	case !hasStyle:
 		fields.fillDefaults(defaults)
 		f.useFields(fields)
 		f.resolveFields(r, fields)
@@ -162,6 +168,30 @@ func (f *DateTimeFormat) useFields(d dateFields) {
 		f.pattern = slices.Insert(f.pattern, f.find("second")+1,
 			Part{"literal", f.data.Decimal}, Part{"fractionalSecond", strconv.Itoa(d.fractionDigits)})
 	}
+}
+
+// useISOFields derives a pattern of the ISO calendar from the Gregorian one. It reports false if ICU's differs in
+// more than the date. The supported patterns are those with which libraries find the offset of a time zone.
+func (f *DateTimeFormat) useISOFields(r *reader, d dateFields) bool {
+	hasDate, hasEra := d.hasDate() || d.era != "", d.era != ""
+	isWholeDate := d.weekday == "" && d.year == numeric && d.month == d.day && d.day != ""
+	hasOtherZone := d.zone != "" && d.hour != "" && d.minute == "" && (d.second != "" || f.clock() == "h23")
+	hasOtherPadding := d.hour == numeric && f.clock() == "h23" && (d.zone != "" || d.minute == twoDigit || d.second == twoDigit)
+	if base, _ := r.tag.Base(); base.String() != "en" || hasDate && !isWholeDate || hasOtherZone || hasOtherPadding {
+		return false
+	}
+	if hasDate {
+		d.era, d.month, d.day = "", twoDigit, twoDigit
+	}
+	f.useFields(d)
+	if dash := (Part{"literal", "-"}); hasDate { // a numeric date has five parts in any order
+		copy(f.pattern, []Part{f.pattern[f.find("year")], dash, f.pattern[f.find("month")], dash, f.pattern[f.find("day")]})
+	}
+	if hasEra { // its name is empty
+		f.pattern = slices.Insert(f.pattern, 0, Part{"literal", " "})
+	}
+	f.resolveFields(r, d)
+	return true
 }
 
 func (f *DateTimeFormat) useStyles(r *reader, dateStyle, timeStyle string) {

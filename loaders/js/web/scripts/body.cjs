@@ -44,6 +44,19 @@ function streamOf(held) {
   return stream;
 }
 
+/** @param {AsyncIterable<unknown>} iterable whose strings are encoded, as in Node.js */
+function streamOfIterable(iterable) {
+  const { ReadableStream } = require("./streams.cjs");
+  const chunks = ReadableStream.from(iterable).getReader();
+  /** @param {ReadableStreamDefaultController} controller */
+  async function pull(controller) {
+    const { done, value } = await chunks.read();
+    if (done) controller.close();
+    else controller.enqueue(typeof value === "string" ? encode(value) : value);
+  }
+  return new ReadableStream({ pull, cancel: (reason) => chunks.cancel(reason) }, { highWaterMark: 0 });
+}
+
 /** @param {Content} content */
 function checkUsable(content) {
   if (isUsed(content)) throw new TypeError("the body has already been read");
@@ -73,7 +86,7 @@ function extract(init) {
     case "URLSearchParams":
       return { buffer: encode(`${init}`).buffer, type: "application/x-www-form-urlencoded;charset=UTF-8" };
   }
-  if (object[Symbol.asyncIterator]) return { stream: require("./streams.cjs").ReadableStream.from(object) };
+  if (object[Symbol.asyncIterator]) return { stream: streamOfIterable(object) };
   return { buffer: encode(`${init}`).buffer, type: "text/plain;charset=UTF-8" };
 }
 

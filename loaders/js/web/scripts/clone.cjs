@@ -39,8 +39,8 @@ function shell(value, tag, clone) {
     case "Array": return new Array(source.length);
     case "Map": return new Map();
     case "Set": return new Set();
-    case "Date": return new Date(source.getTime());
-    case "RegExp": return new RegExp(source.source, source.flags);
+    case "Date": return new Date(source);
+    case "RegExp": return new RegExp(source);
     case "ArrayBuffer":
       if (source.detached) throw exception("structuredClone: cannot clone a detached ArrayBuffer");
       return source.slice(0);

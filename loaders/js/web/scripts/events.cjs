@@ -52,12 +52,12 @@ class Event {
   set returnValue(value) { if (!value) this.preventDefault(); }
   get cancelBubble() { return Boolean(this.#dispatch.stopped); }
   set cancelBubble(value) { if (value) this.stopPropagation(); }
-  get srcElement() { return this.target; }
+  get srcElement() { return this.#dispatch.target ?? null; }
   get target() { return this.#dispatch.target ?? null; }
   get currentTarget() { return this.#dispatch.dispatching ? this.target : null; }
   get eventPhase() { return this.#dispatch.dispatching ? AT_TARGET : NONE; }
   composedPath() { return this.#dispatch.dispatching ? [this.target] : []; }
-  preventDefault() { if (this.cancelable && !this.#dispatch.passive) this.#canceled = true; }
+  preventDefault() { if (this.#init.cancelable && !this.#dispatch.passive) this.#canceled = true; }
   stopPropagation() { this.#dispatch.stopped = true; }
   stopImmediatePropagation() { this.#dispatch.stopped = this.#dispatch.stoppedImmediately = true; }
 

@@ -41,29 +41,30 @@ class FormData {
   set(...args) {
     const entry = toEntry(args);
     const first = this.#entries.findIndex(([name]) => name === entry[0]);
-    this.delete(entry[0]);
+    this.#entries = this.#entries.filter(([name]) => name !== entry[0]);
     this.#entries.splice(first < 0 ? this.#entries.length : first, 0, entry);
   }
 
   /** @param {string} name */
   delete(name) { this.#entries = this.#entries.filter((entry) => entry[0] !== `${name}`); }
   /** @param {string} name */
-  get(name) { return this.getAll(name)[0] ?? null; }
+  get(name) { return this.#entries.find((entry) => entry[0] === `${name}`)?.[1] ?? null; }
   /** @param {string} name */
   getAll(name) { return this.#entries.filter((entry) => entry[0] === `${name}`).map((entry) => entry[1]); }
   /** @param {string} name */
-  has(name) { return this.get(name) !== null; }
+  has(name) { return this.#entries.some((entry) => entry[0] === `${name}`); }
 
   /**
    * @param {(value: Entry[1], name: string, form: FormData) => void} callback
    * @param {unknown} [thisArg]
    */
-  forEach(callback, thisArg) { for (const [name, value] of this) callback.call(thisArg, value, name, this); }
+  forEach(callback, thisArg) { for (const [name, value] of this.#iterate()) callback.call(thisArg, value, name, this); }
   /** @returns {Generator<Entry>} */
-  *entries() { for (let i = 0; i < this.#entries.length; i++) yield [...this.#entries[i]]; }
-  *keys() { for (const entry of this) yield entry[0]; }
-  *values() { for (const entry of this) yield entry[1]; }
-  [Symbol.iterator]() { return this.entries(); }
+  *#iterate() { for (let i = 0; i < this.#entries.length; i++) yield [...this.#entries[i]]; }
+  entries() { return this.#iterate(); }
+  *keys() { for (const entry of this.#iterate()) yield entry[0]; }
+  *values() { for (const entry of this.#iterate()) yield entry[1]; }
+  [Symbol.iterator]() { return this.#iterate(); }
   get [Symbol.toStringTag]() { return "FormData"; }
 }
 

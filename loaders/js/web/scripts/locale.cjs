@@ -24,7 +24,7 @@ for (const name of ["toLocaleString", "toLocaleDateString", "toLocaleTimeString"
 
 for (const prototype of [Number.prototype, BigInt.prototype]) {
   replace(prototype, "toLocaleString", function (locales, options) {
-    return intl().numberFormat(locales, options).format(this.valueOf());
+    return intl().numberFormat(locales, options).format(Reflect.apply(prototype.valueOf, this, []));
   });
 }
 

@@ -67,15 +67,16 @@ function search(bytes, backwards, value, offset, encoding) {
   return search(bytes, backwards, wanted, first + found + (backwards ? -1 : 1), encoding);
 }
 
+// Packages write new Buffer.from(…), so a function that returns an object is neither a method nor an arrow function.
 Object.assign(Buffer, {
   /** @param {number} size @param {unknown} [value] @param {unknown} [encoding] */
-  alloc(size, value, encoding) {
+  alloc: function (size, value, encoding) {
     const buffer = alloc(size);
     return value === undefined || size === 0 ? buffer : Reflect.apply(buffer.fill, buffer, [value, 0, buffer.length, encoding]);
   },
 
   /** @param {Uint8Array} view or another typed array @param {number} offset @param {number} [length] both in elements */
-  copyBytesFrom(view, offset = 0, length) {
+  copyBytesFrom: function (view, offset = 0, length) {
     checkValue(ArrayBuffer.isView(view) && !(view instanceof DataView), "view");
     checkInteger(offset, "offset");
     if (length !== undefined) checkInteger(length, "length");
@@ -86,8 +87,9 @@ Object.assign(Buffer, {
   isEncoding: (name) => typeof name === "string" && name.toLowerCase() in encodings,
 
   /** @param {unknown} value @param {unknown} [encodingOrOffset] @param {number} [length] */
-  from: (value, encodingOrOffset, length) =>
-    typeof value === "string" ? encode(value, encodingOrOffset) : from(value, encodingOrOffset, length),
+  from: function (value, encodingOrOffset, length) {
+    return typeof value === "string" ? encode(value, encodingOrOffset) : from(value, encodingOrOffset, length);
+  },
 
   /** @param {unknown} value @param {unknown} [encoding] */
   byteLength(value, encoding) {

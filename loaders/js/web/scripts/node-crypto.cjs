@@ -155,13 +155,14 @@ for (const type of [Hash, Signature]) {
   }
 }
 
+// As in Node, a function that returns an object can be called with new.
 module.exports = {
   ...exported,
   webcrypto: crypto,
   get subtle() { return crypto.subtle; },
   getHashes: native.hashes,
-  createSign: (/** @type {string} */ algorithm) => new Signature(algorithm),
-  createVerify: (/** @type {string} */ algorithm) => new Signature(algorithm),
+  createSign: function (/** @type {string} */ algorithm) { return new Signature(algorithm); },
+  createVerify: function (/** @type {string} */ algorithm) { return new Signature(algorithm); },
   getRandomValues: (/** @type {unknown} */ array) => crypto.getRandomValues(array),
   randomFillSync,
 
@@ -171,14 +172,14 @@ module.exports = {
   },
 
   /** @param {string} algorithm @param {{outputLength?: number}} [options] */
-  createHash(algorithm, options) {
+  createHash: function (algorithm, options) {
     const state = native.newHash(algorithm);
     checkValue(options?.outputLength === undefined || options.outputLength === native.digest(state).byteLength, "outputLength");
     return new Hash(state);
   },
 
   /** @param {string} algorithm @param {unknown} key @param {{encoding?: string}} [options] */
-  createHmac: (algorithm, key, options) => new Hash(native.newHMAC(algorithm, secretKey(key, options?.encoding))),
+  createHmac: function (algorithm, key, options) { return new Hash(native.newHMAC(algorithm, secretKey(key, options?.encoding))); },
 
   /** @param {string} algorithm @param {unknown} data @param {string | {outputEncoding?: string}} encoding */
   hash(algorithm, data, encoding = "hex") {
@@ -189,13 +190,13 @@ module.exports = {
   },
 
   /** @param {string | null} algorithm @param {unknown} data @param {unknown} key @param {Callback} [callback] */
-  sign: (algorithm, data, key, callback) => deliver(callback, () => Buffer.from(sign(algorithm, data, key))),
+  sign: function (algorithm, data, key, callback) { return deliver(callback, () => Buffer.from(sign(algorithm, data, key))); },
 
   /** @param {string | null} algorithm @param {unknown} data @param {unknown} key @param {unknown} signature @param {Callback} [callback] */
   verify: (algorithm, data, key, signature, callback) => deliver(callback, () => verify(algorithm, data, key, signature)),
 
   /** @param {number} size @param {Callback} [callback] */
-  randomBytes: (size, callback) => deliver(callback, () => randomFillSync(Buffer.alloc(size))),
+  randomBytes: function (size, callback) { return deliver(callback, () => randomFillSync(Buffer.alloc(size))); },
 
   /** @param {(number | Callback)[]} args an optional minimum, a maximum and an optional callback */
   randomInt(...args) {

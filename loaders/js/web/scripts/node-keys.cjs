@@ -115,17 +115,17 @@ const exported = {
   KeyObject,
 
   /** @param {unknown} source */
-  createPublicKey: (source) => new KeyObject(internal, native.publicKey(asymmetricKey(source).handle)),
+  createPublicKey: function (source) { return new KeyObject(internal, native.publicKey(asymmetricKey(source).handle)); },
 
   /** @param {unknown} source */
-  createPrivateKey(source) {
+  createPrivateKey: function (source) {
     const state = asymmetricKey(source, "private");
     if (state.type !== "private") throw new TypeError("crypto.createPrivateKey: the key is a public key");
     return new KeyObject(internal, state);
   },
 
   /** @param {unknown} data @param {string} [encoding] */
-  createSecretKey(data, encoding) {
+  createSecretKey: function (data, encoding) {
     const secret = Buffer.from(toBytes(data, encoding));
     // JWT libraries take a key that they cannot parse for an HMAC secret. With a public key, anyone could then sign.
     if (secret.includes("-----BEGIN ")) throw gap(new TypeError("crypto.createSecretKey: the secret is a key in PEM format"));

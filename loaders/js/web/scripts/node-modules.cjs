@@ -50,7 +50,7 @@ const implementations = {
   fs: () => ({ existsSync: () => false }),
   http: () => ({ Agent, maxHeaderSize: 16384 }),
   https: () => ({ Agent }),
-  module: () => ({ createRequire: () => load, isBuiltin: native.isBuiltin }),
+  module: () => ({ createRequire: function () { return load; }, isBuiltin: native.isBuiltin }),
   os: () => ({ endianness: () => "LE", platform: () => "linux", type: () => "Linux", homedir: () => "/", tmpdir: () => "/tmp" }),
   path: () => require("./node-util.cjs").path(),
   perf_hooks: () => ({ ...require("./performance.cjs") }),

@@ -24,10 +24,10 @@ refuseWebStreams(Stream.promises, "finished");
 
 Object.assign(Stream.Readable, {
   /** @param {AsyncIterable<unknown>} stream @param {object} [options] */
-  fromWeb: (stream, options) => Stream.Readable.from(stream, { objectMode: false, ...options }),
+  fromWeb: function (stream, options) { return Stream.Readable.from(stream, { objectMode: false, ...options }); },
 
   /** @param {AsyncIterable<unknown> & {readableObjectMode: boolean}} stream */
-  toWeb(stream) {
+  toWeb: function (stream) {
     const { ReadableStream, TransformStream } = require("./streams.cjs");
     return ReadableStream.from(stream).pipeThrough(new TransformStream({
       transform(chunk, controller) {

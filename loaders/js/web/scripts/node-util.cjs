@@ -126,10 +126,10 @@ const util = {
   ...require("./encoding.cjs"),
   isArray: Array.isArray,
   _extend: Object.assign,
-  debuglog: () => Object.assign(() => undefined, { enabled: false }), // as without NODE_DEBUG
+  debuglog: function () { return Object.assign(() => undefined, { enabled: false }); }, // as without NODE_DEBUG
 
   /** It does not warn, as with --no-deprecation. @param {Callable} original */
-  deprecate(original) {
+  deprecate: function (original) {
     checkType(original, "fn", "function");
     return original;
   },

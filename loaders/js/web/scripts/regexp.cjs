@@ -26,8 +26,8 @@ function ExtendedRegExp(pattern, givenFlags) {
   let flags = givenFlags === undefined ? "" : `${givenFlags}`;
   if (pattern instanceof Builtin) {
     if (givenFlags === undefined && !constructing) return pattern;
-    if (givenFlags === undefined) flags = pattern.flags;
-    pattern = pattern.source;
+    if (givenFlags === undefined) flags = Reflect.get(prototype, "flags", pattern); // not a subclass's getter
+    pattern = Reflect.get(prototype, "source", pattern);
   }
   const source = pattern === undefined ? "" : `${pattern}`;
   const target = constructing ? new.target : Builtin;
@@ -39,9 +39,9 @@ function ExtendedRegExp(pattern, givenFlags) {
   const plainFlags = flags.replace("d", "").replace("v", "u");
   const regexp = Reflect.construct(Builtin, [plainSource, plainFlags], target);
   const locate = flags.includes("d") ? native.groupLocator(plainSource, plainFlags) : undefined;
-  extended.set(regexp, { source: plainSource === source ? regexp.source : source, flags: sorted, plainFlags, locate });
+  extended.set(regexp, { source: plainSource === source ? Reflect.get(prototype, "source", regexp) : source, flags: sorted, plainFlags, locate });
   // The fast path of match would omit the indices. The engine avoids it for an object with a redefined property.
-  if (locate && !regexp.global) Object.defineProperty(regexp, "lastIndex", { value: 0 });
+  if (locate && !flags.includes("g")) Object.defineProperty(regexp, "lastIndex", { value: 0 });
   if (!patched) native.keepFastPaths(patchPrototype);
   return regexp;
 }
@@ -67,7 +67,7 @@ function patchPrototype() {
     exec(value) {
       const input = `${value}`;
       // Without a u in the flags, the engine's loops advance into surrogate pairs.
-      if (hasFlag(this, "v") && this.global && (input.codePointAt(this.lastIndex - 1) ?? 0) > 0xffff) this.lastIndex++;
+      if (hasFlag(this, "v") && hasFlag(this, "g") && (input.codePointAt(this.lastIndex - 1) ?? 0) > 0xffff) this.lastIndex++;
       const match = original.exec.call(this, input), locate = extended.get(this)?.locate;
       if (match && locate) match.indices = indicesOf(match, locate);
       return match;

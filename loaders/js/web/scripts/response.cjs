@@ -50,7 +50,7 @@ class Response extends Body {
   }
 
   get status() { return this.#head.status; }
-  get ok() { return this.status >= 200 && this.status < 300; }
+  get ok() { return this.#head.status >= 200 && this.#head.status < 300; }
   get statusText() { return this.#head.statusText ?? ""; }
   get type() { return this.#head.type ?? "default"; }
   get url() { return this.#head.url ?? ""; }
@@ -59,7 +59,7 @@ class Response extends Body {
 
   /** @returns {Response} */
   clone() {
-    const { status, statusText, type, url, redirected } = this;
+    const { status, statusText, type, url, redirected } = #head in this ? this.#head : this;
     return new Response(new Prepared({ status, statusText, type, url, redirected }, copy(this.headers), tee(this)));
   }
 

@@ -109,11 +109,12 @@ class URLSearchParams {
   }
 
   /** @param {(value: string, name: string, params: URLSearchParams) => void} callback @param {unknown} [receiver] */
-  forEach(callback, receiver) { for (const [name, value] of this) callback.call(receiver, value, name, this); }
-  *entries() { for (let i = 0; i < this.#pairs.length; i++) yield this.#pairs[i].slice(); }
-  *keys() { for (const pair of this.entries()) yield pair[0]; }
-  *values() { for (const pair of this.entries()) yield pair[1]; }
-  [Symbol.iterator]() { return this.entries(); }
+  forEach(callback, receiver) { for (const [name, value] of this.#iterate()) callback.call(receiver, value, name, this); }
+  *#iterate() { for (let i = 0; i < this.#pairs.length; i++) yield this.#pairs[i].slice(); }
+  entries() { return this.#iterate(); }
+  *keys() { for (const pair of this.#iterate()) yield pair[0]; }
+  *values() { for (const pair of this.#iterate()) yield pair[1]; }
+  [Symbol.iterator]() { return this.#iterate(); }
   toString() { return native.formatForm(this.#pairs); }
   get [Symbol.toStringTag]() { return "URLSearchParams"; }
 }

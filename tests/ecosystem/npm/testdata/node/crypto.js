@@ -53,6 +53,11 @@ export const load = suiteAsJSON({
     return texts.flatMap((first) => texts.map((second) =>
       attempts(...[crypto.createPublicKey, crypto.createPrivateKey].map((parse) => () => parse(first + second).asymmetricKeyType))))
   },
+  "a byte order mark and another label": () => eachKey((key) => {
+    const pem = key.export({ type: "pkcs8", format: "pem" }), label = `${key.asymmetricKeyType.toUpperCase()} PRIVATE`
+    const texts = [`\ufeff${pem}`, pem.replaceAll("PRIVATE", "PUBLIC"), key.asymmetricKeyType === "ed25519" ? pem : pem.replaceAll("PRIVATE", label)]
+    return attempts(...texts.map((text) => () => crypto.createPrivateKey(text).equals(key)))
+  }),
   random: async () => [
     crypto.randomBytes(70000).length, crypto.randomBytes(16).equals(crypto.randomBytes(16)), crypto.randomUUID().length,
     [...new Set(Array.from({ length: 200 }, () => crypto.randomInt(-1, 2)))].sort(), crypto.randomFillSync(new Uint32Array(3), 1, 1)[2],
