@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
 )
 
@@ -58,6 +59,10 @@ func codeWarnings(engine config.Engine, file, name string, code []byte) (warning
 			warnings = append(warnings, undefined...)
 		}
 	case config.Wasm:
+		if gate.HasStackAboveData(code) {
+			warnings = append(warnings, "the module's stack lies above its data, so an overflow can give wrong values instead of a trap; "+
+				"link it with --stack-first (clang: -Wl,--stack-first)")
+		}
 		// Go keeps the names of its functions even in a stripped module.
 		has := func(text string) bool { return bytes.Contains(code, []byte(text)) }
 		if has("net/http.(*Client).do") && !has("/sdk/wasm/nethttp.") {

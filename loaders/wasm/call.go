@@ -16,6 +16,8 @@ type call struct {
 	spec   *Spec
 	memory *memory // of the instance that is called
 	batch  bool    // it has several keys
+	// overflow describes the guest's stack if it was full when the guest failed.
+	overflow string
 }
 
 func (l *single) begin(ctx context.Context, s *slot) *call {

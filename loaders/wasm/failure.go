@@ -19,6 +19,9 @@ func (c *call) failure(err error) error {
 		return over
 	}
 	e := c.guestFailure(err)
+	if c.overflow != "" {
+		e = &loader.Error{Kind: loader.Failed, Message: loader.Clean("stack overflow: " + c.overflow + " (" + e.Message + ")"), Stack: e.Stack}
+	}
 	if e.Kind == loader.Failed {
 		c.Explain(e, c.batch)
 	}
@@ -30,7 +33,7 @@ func (c *call) guestFailure(err error) *loader.Error {
 	if errors.As(err, &own) {
 		return withPanicStack(own, err.Error())
 	}
-	if c.memory != nil && c.memory.refused {
+	if c.memory != nil && c.memory.refused && c.overflow == "" {
 		return c.outOfMemory()
 	}
 	var frame *abi.FrameError
@@ -81,7 +84,11 @@ func trapStack(report string) string {
 }
 
 func (c *call) outOfMemory() *loader.Error {
-	return loader.Limitf(loader.LimitMemory, units.SizeText(c.spec.MaxMemory), "the module ran out of memory")
+	cause := "the module ran out of memory"
+	if c.CrashedGrowingStack() {
+		cause = "stack overflow: a goroutine's stack cannot grow any further"
+	}
+	return loader.Limitf(loader.LimitMemory, units.SizeText(c.spec.MaxMemory), "%s", cause)
 }
 
 // trapLine makes one line of the engine's report: what happened, in which

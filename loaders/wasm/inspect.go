@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -199,6 +200,9 @@ func inspectImports(m *gate.Module) error {
 			return fmt.Errorf("the module imports the function %s, which needs a newer release of cocache; "+
 				"upgrade cocache, or rebuild the module with this release's SDK", loader.Clean(f.Module+"."+f.Name))
 		}
+		if i < 0 && socketImport.MatchString(f.Name) {
+			return fmt.Errorf("the module imports the function %s, but a Wasm loader has no sockets; send HTTP requests with the SDK's fetch", loader.Clean(f.Module+"."+f.Name))
+		}
 		if i < 0 {
 			return fmt.Errorf("the module imports the function %s, which the host does not provide; only cocache, WASI preview 1 and Extism functions are available", loader.Clean(f.Module+"."+f.Name))
 		}
@@ -211,6 +215,9 @@ func inspectImports(m *gate.Module) error {
 	}
 	return nil
 }
+
+// socketImport matches the socket functions of POSIX, and those that other runtimes add to WASI.
+var socketImport = regexp.MustCompile(`^(sock_|(socket|connect|getaddrinfo)$)`)
 
 // isWasmBindgen recognizes an import both before and after wasm-bindgen's tool has processed the module.
 func isWasmBindgen(f gate.Function) bool {

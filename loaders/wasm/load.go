@@ -131,6 +131,7 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	// Whatever went wrong may have left the guest's memory half changed or full.
 	switch {
 	case err != nil:
+		c.overflow = slot.inst.stackOverflow(l.program.gated)
 		slot.discard(causeUnfinished)
 		return nil, full, l.lost(c.failure(err))
 	case l.tally.Loads(out) || full:

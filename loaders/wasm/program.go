@@ -148,6 +148,7 @@ func (p *program) instantiate(c *call, s *slot, h *holdings) error {
 	}
 	s.inst = newInstance(d, mod, mem)
 	if err := initialize(ctx, mod, c.spec); err != nil {
+		c.overflow = s.inst.stackOverflow(p.gated)
 		s.retire()
 		return err
 	}

@@ -53,6 +53,14 @@ func TestImportOfNewerReleaseIsRefusedWithRemedy(t *testing.T) {
 	wantRefusal(t, module.bytes(), "cocache.teleport, which needs a newer release of cocache")
 }
 
+func TestSocketImportIsRefusedWithRemedy(t *testing.T) {
+	for _, f := range []imported{{module: "env", name: "socket"}, {module: wasi, name: "sock_open"}} {
+		module := good()
+		module.imports = []imported{f}
+		wantRefusal(t, module.bytes(), "no sockets; send HTTP requests with the SDK's fetch")
+	}
+}
+
 func TestStrippedRustPanicSaysHowToGetAStack(t *testing.T) {
 	l := mustOpen(t, Spec{Module: built(t, "rust"), Capabilities: quiet()})
 	_, err := l.Load(t.Context(), loader.Request{Key: "crash"})

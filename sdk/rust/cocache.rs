@@ -6,13 +6,15 @@
 //! A load may keep what it likes in statics: they live as long as the instance, of
 //! which there may be several. No two calls of one instance overlap.
 #![allow(dead_code, unused_macros, unused_imports)]
+#![allow(unknown_lints, unexpected_cfgs)] // a project with a copy need not declare the features
 
 use std::cell::RefCell;
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
 /// The result of a load. `?` converts to an `Error` whatever it converts to a `Box<dyn Error>`:
-/// any `std::error::Error`, an `anyhow::Error`, a `String` or a `&str`.
+/// any `std::error::Error`, an `anyhow::Error`, a `String` or a `&str`. With the feature
+/// `send-sync-errors`, that box is a `Box<dyn Error + Send + Sync>`.
 pub type Result = std::result::Result<Answer, Error>;
 
 /// Information about the current load.
@@ -130,7 +132,13 @@ impl Error {
     }
 }
 
-impl<'a, E: Into<Box<dyn std::error::Error + 'a>>> From<E> for Error {
+// Rust's coherence rules allow a conversion through only one of these boxes.
+#[cfg(not(feature = "send-sync-errors"))]
+type BoxedError<'a> = Box<dyn std::error::Error + 'a>;
+#[cfg(feature = "send-sync-errors")]
+type BoxedError<'a> = Box<dyn std::error::Error + Send + Sync + 'a>;
+
+impl<'a, E: Into<BoxedError<'a>>> From<E> for Error {
     fn from(e: E) -> Error {
         let e = e.into();
         let mut message = e.to_string();
@@ -412,7 +420,7 @@ impl<'a, T: AsRef<str> + ?Sized> From<&'a T> for Request<'a> {
     }
 }
 
-/// A `Request`, or a URL as a `String` or a reference to any text.
+/// A `Request`, or a URL as a `String` or a reference to any text. With the feature `http`, also an `http::Request`.
 pub trait Fetchable {
     fn encode(self) -> Vec<u8>;
 }
@@ -429,7 +437,29 @@ impl Fetchable for String {
     }
 }
 
-/// A whole HTTP response.
+#[cfg(feature = "http")]
+impl<B: AsRef<[u8]>> Fetchable for ::http::Request<B> {
+    fn encode(self) -> Vec<u8> {
+        // The crate's types cannot contain a line feed.
+        let mut frame = format!("{} {}\n", self.method(), self.uri()).into_bytes();
+        for (name, value) in self.headers() {
+            frame.extend([name.as_ref(), &b": "[..], value.as_bytes(), b"\n"].concat());
+        }
+        [&frame[..], b"\n", self.body().as_ref()].concat()
+    }
+}
+
+#[cfg(feature = "http")]
+impl TryFrom<Response> for ::http::Response<Vec<u8>> {
+    type Error = ::http::Error;
+
+    fn try_from(response: Response) -> ::http::Result<Self> {
+        let head = ::http::Response::builder().status(response.status);
+        response.headers.into_iter().fold(head, |head, (name, value)| head.header(name, value)).body(response.body)
+    }
+}
+
+/// A whole HTTP response. With the feature `http`, `try_into` converts it to an `http::Response<Vec<u8>>`.
 pub struct Response {
     pub status: u16,
     /// The final URL, after redirects.

@@ -236,7 +236,7 @@ func TestDevShowsSourceLineOfTrap(t *testing.T) {
 void cocache_handle(const cocache_request *ctx, cocache_answer *answer) {
   __builtin_trap();
 }`)
-	project.run(t, "sed 's/-O2/-g -O0/' build.sh > debug.sh && sh debug.sh")
+	project.run(t, "./build.sh -g -O0")
 	d := startDev(t, project.dir, "loader.wasm")
 	d.awaitStart()
 	d.get("k")

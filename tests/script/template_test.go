@@ -15,7 +15,7 @@ import (
 )
 
 // TestTemplates has each template of `loader new` build itself and pass the test
-// that it comes with.
+// that it comes with. A Wasm template then gets a library.
 func TestTemplates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds loaders in several languages")
@@ -34,6 +34,9 @@ func TestTemplates(t *testing.T) {
 				b.run(t, "npm test --no-update-notifier && npm run typecheck --no-update-notifier")
 			case "c", "go", "rust":
 				b.run(t, "cmp loader.wasm "+filepath.Join(newProject(t, name).dir, "loader.wasm")) // built in another directory
+			}
+			for _, c := range libraryCases[name] {
+				t.Run("library in "+c.name, func(t *testing.T) { b.testLibrary(t, c) })
 			}
 		})
 	}
@@ -112,6 +115,9 @@ func (b builder) prepare(t *testing.T, template string) {
 	case "c":
 		prereq.Program(t, "wasm-ld", "install the package lld")
 		prereq.Program(t, "clang", "install the package clang")
+		if _, err := os.Stat("/usr/lib/wasm32-wasi/libc.a"); err != nil {
+			prereq.Missing(t, "wasi-libc", "install the packages wasi-libc and libclang-rt-dev-wasm32")
+		}
 	case "rust":
 		prereq.Rust(t)
 	case "assemblyscript", "js", "ts":

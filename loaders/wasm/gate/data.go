@@ -12,10 +12,11 @@ type dataSegment struct {
 	bytes  []byte
 }
 
-func (m *module) rewriteData() ([]byte, error) {
-	r := m.data
-	if r == nil {
-		r = &reader{data: []byte{0}}
+// readData may be called repeatedly.
+func (m *module) readData() ([]dataSegment, error) {
+	r := &reader{data: []byte{0}}
+	if m.data != nil {
+		*r = *m.data
 	}
 	n := r.count(2, "data segments", maxSegments)
 	if m.dataCount != nil && int64(n) != int64(*m.dataCount) {
@@ -30,15 +31,20 @@ func (m *module) rewriteData() ([]byte, error) {
 		}
 		segments = append(segments, dataSegment{head, offsetIn(head), slices.Clip(r.bytes(int(r.u32())))})
 	}
-	if m.dataCount == nil { // else instructions may name them by their numbers
-		segments = joined(segments, len(r.data))
+	return segments, r.end()
+}
+
+func (m *module) rewriteData() ([]byte, error) {
+	segments, err := m.readData()
+	if m.data != nil && m.dataCount == nil { // else instructions may name them by their numbers
+		segments = joined(segments, len(m.data.data))
 	}
 	m.writtenSegments = len(segments)
 	out := binary.AppendUvarint(nil, uint64(len(segments)))
 	for _, s := range segments {
 		out = append(binary.AppendUvarint(append(out, s.head...), uint64(len(s.bytes))), s.bytes...)
 	}
-	return out, r.end()
+	return out, err
 }
 
 // longestGap is well under a page, so that filling one touches no page that its two segments do not.

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 )
@@ -11,6 +12,26 @@ type feature struct {
 	name string
 	// How to build without the feature. A field is empty if the compiler has no option for it.
 	rust, clang, golang, assemblyScript string
+	// advice replaces those remedies if the feature comes from other compilers.
+	advice string
+}
+
+const (
+	scriptAdvice = "deploy the script itself, which needs no Wasm: cocache-run deploy NAMESPACE loader.js"
+	wasmGCAdvice = "Kotlin, Dart, Scala and other compilers that rely on WasmGC cannot build without it; compile to JavaScript and deploy " +
+		"that script, or use another language. With AssemblyScript, remove --enable gc. With wasm-opt, remove --all-features"
+)
+
+// componentFeature returns components, with other advice if the binary names a toolchain that builds nothing else.
+func componentFeature(binary []byte) *feature {
+	f := *components
+	switch {
+	case bytes.Contains(binary, []byte("ComponentizeJS")):
+		f.advice = "instead of using ComponentizeJS, " + scriptAdvice
+	case bytes.Contains(binary, []byte("componentize_py")):
+		f.advice = "componentize-py builds only components, so use another language"
+	}
+	return &f
 }
 
 func withoutRustFeature(name string) string {
@@ -28,8 +49,8 @@ var (
 	exceptions = &feature{
 		name: "exception handling", rust: "build with -C panic=abort", clang: "add -fno-exceptions, and remove -fwasm-exceptions and -wasm-enable-sjlj",
 	}
-	garbageCollection = &feature{name: "garbage collection (WasmGC) types", assemblyScript: "remove --enable gc"}
-	typedReferences   = &feature{name: "typed function references", assemblyScript: "remove --enable gc"}
+	garbageCollection = &feature{name: "garbage collection (WasmGC) types", advice: wasmGCAdvice}
+	typedReferences   = &feature{name: "typed function references", advice: wasmGCAdvice}
 	threads           = &feature{
 		name: "threads (atomic instructions or shared memory)", rust: "use --target wasm32-wasip1 without the target feature +atomics",
 		clang: "remove -pthread, -matomics and --shared-memory", assemblyScript: "remove --enable threads and --sharedMemory",
@@ -65,6 +86,9 @@ func (r *reader) refuse(f *feature, format string, args ...any) {
 func (r *reader) unsupported(f *feature) { r.failf("%s", f.explain()) }
 
 func (f *feature) explain() string {
+	if f.advice != "" {
+		return fmt.Sprintf("the module uses %s, which loaders do not support; %s", f.name, f.advice)
+	}
 	const defaults = "use the default features"
 	return fmt.Sprintf("the module uses %s, which loaders do not support; build a WebAssembly 2.0 module instead. Rust: %s. clang: %s. Go: %s. AssemblyScript: %s",
 		f.name, cmp.Or(f.rust, defaults), cmp.Or(f.clang, defaults), cmp.Or(f.golang, "use GOOS=wasip1 GOARCH=wasm"), cmp.Or(f.assemblyScript, defaults))

@@ -48,11 +48,40 @@ func TestRefusalNamesTheFeature(t *testing.T) {
 	} {
 		for _, module := range modules {
 			_, err := Rewrite(module, Options{})
-			for _, want := range []string{"the module uses " + name, "Rust: ", "clang: ", "Go: ", "AssemblyScript: "} {
+			remedies := []string{"Rust: ", "clang: ", "Go: ", "AssemblyScript: "}
+			if name == "garbage collection" || name == "typed function references" {
+				remedies = []string{"Kotlin", "compile to JavaScript"}
+			}
+			for _, want := range append(remedies, "the module uses "+name) {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("% x: got %v, want %q", module, err, want)
 				}
 			}
+		}
+	}
+}
+
+func TestRefusalAdvisesTheModulesToolchain(t *testing.T) {
+	t.Parallel()
+	component := func(marker string) []byte {
+		return section([]byte("\x00asm\x0d\x00\x01\x00"), sectionCustom, appendName(appendName(nil, "producers"), marker))
+	}
+	importsMemory := func(from string) []byte {
+		return withSection(sectionImport, append(appendName(appendName([]byte{1}, from), "memory"), byte(kindMemory), 0, 0)...)
+	}
+	for _, c := range []struct {
+		module []byte
+		want   string
+	}{
+		{component("rustc"), "--target wasm32-wasip1"},
+		{component("ComponentizeJS"), "deploy the script itself"},
+		{component("libcomponentize_py_runtime.so"), "componentize-py builds only components"},
+		{importsMemory("javy_quickjs_provider_v1"), "without -C dynamic"},
+		{importsMemory("javy-default-plugin-v3"), "without -C dynamic"},
+		{importsMemory("env"), "must define its own memory"},
+	} {
+		if _, err := Rewrite(c.module, Options{}); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%q: got %v, want %q", c.module, err, c.want)
 		}
 	}
 }

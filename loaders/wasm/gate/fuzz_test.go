@@ -51,9 +51,13 @@ func FuzzFunction(f *testing.F) {
 }
 
 func checkRewrite(t *testing.T, original []byte) {
+	aboveData := HasStackAboveData(original)
 	gated, err := Rewrite(original, Options{})
 	if err != nil {
 		return
+	}
+	if aboveData != (gated.StackBottom > 0) || gated.StackBottom > gated.StackTop {
+		t.Errorf("the stack is from %d to %d, and HasStackAboveData reports %t", gated.StackBottom, gated.StackTop, aboveData)
 	}
 	before, after := validate(t, withoutCustom(original)), validate(t, gated.Binary)
 	if before != nil && strings.Contains(before.Error(), "reserved bytes not zero") {

@@ -56,6 +56,9 @@ type Module struct {
 	Overhead int64
 	// HasStart reports whether the module has a start section.
 	HasStart bool
+	// StackTop is where a stack in the linear memory begins, or 0 if none was recognized. Globals[0]
+	// is its pointer. StackBottom is the end of the data below that stack, or 0 if there are none.
+	StackTop, StackBottom uint32
 }
 
 // Options of Rewrite.
@@ -77,11 +80,13 @@ func Rewrite(module []byte, o Options) (*Module, error) {
 	if o.Lines {
 		m.lines = m.readLines()
 	}
+	stackTop, stackBottom := m.linearStack()
 	binary, err := m.rewrite()
 	if err != nil {
 		return nil, err
 	}
 	out := &Module{Binary: binary, Imports: m.imports, Exports: m.exported(), Lasting: m.lasting, Overhead: m.overhead(), HasStart: m.start != nil}
+	out.StackTop, out.StackBottom = stackTop, stackBottom
 	for _, g := range m.mutable() {
 		out.Globals = append(out.Globals, g.name)
 	}

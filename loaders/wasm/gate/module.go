@@ -3,6 +3,7 @@ package gate
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -126,7 +127,7 @@ func parse(binary []byte) (*module, error) {
 	r := &reader{data: binary}
 	m := &module{}
 	if len(binary) >= len(header) && bytes.HasPrefix(binary, header[:4]) && binary[6] == componentLayer {
-		r.unsupported(components)
+		r.unsupported(componentFeature(binary))
 	}
 	if !bytes.Equal(r.bytes(min(len(header), r.left())), header) {
 		r.at = 0
@@ -257,6 +258,9 @@ func (m *module) readImports(r *reader) {
 	for range r.count(4, "imports", maxImports) {
 		f := Function{Module: r.name(), Name: r.name()}
 		if k := kind(r.byte()); k != kindFunction {
+			if strings.Contains(f.Module, "javy") {
+				r.failf("the module is linked dynamically to Javy's engine; build it without -C dynamic (or -d), or %s", scriptAdvice)
+			}
 			r.checkImportFeatures(k)
 			r.failf("the module imports %.100q, which is not a function; a module must define its own memory, tables and globals", f.Module+"."+f.Name)
 		}

@@ -27,6 +27,10 @@ func assemblyScriptFunctions() []function {
 // asAbort ends the call: this is how AssemblyScript throws.
 func asAbort(_ *Call, mem api.Memory, stack []uint64) {
 	text, file := asString(mem, uint32(stack[0])), asString(mem, uint32(stack[1]))
+	// The compiler's check of the stack reports line 1, column 1, with texts that are not in the module.
+	if uint32(stack[2]) == 1 && uint32(stack[3]) == 1 && !strings.HasSuffix(file, ".ts") {
+		panic(loader.Failf("stack overflow: the module's stack is full; build with a larger --stackSize, whose default is 32768"))
+	}
 	if text == "" {
 		text = "abort"
 	}

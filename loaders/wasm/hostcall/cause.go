@@ -45,7 +45,10 @@ var remedies = []struct {
 	advice  string
 }{
 	// In a module, Go's net package only simulates a network.
-	{regexp.MustCompile(`dial tcp.*: (Connection refused|Connection reset by peer)`), GoHTTPAdvice},
+	{regexp.MustCompile(`dial tcp.*: (Connection refused|Connection reset by peer)`), GoHTTPAdvice + ", or call wasm.Fetch"},
+	// Rust has one error for everything that its target lacks.
+	{regexp.MustCompile(`operation not supported on this platform`),
+		"a Wasm loader has no sockets, files, threads or processes; send HTTP requests with cocache::fetch"},
 	{regexp.MustCompile(`unknown time zone \w`), "if that zone exists: " + GoTimeZoneAdvice},
 	{regexp.MustCompile(`time not implemented on this platform|can't sleep \(.*library/std/`), RustWASIAdvice},
 }
@@ -109,6 +112,12 @@ func (c *Call) noteCrash(stderr []byte) {
 		c.crash = append(c.crash, stderr[:min(len(stderr), loader.MaxMessage-len(c.crash))]...)
 	}
 }
+
+// largeGoStack matches the frame of a crash report in which Go's runtime allocates a stack of 1 MiB or more.
+var largeGoStack = regexp.MustCompile(`runtime\.stackalloc\(0x[0-9a-f]{6,}\)`)
+
+// CrashedGrowingStack reports whether Go's runtime has ended the program while it enlarged a deep stack.
+func (c *Call) CrashedGrowingStack() bool { return largeGoStack.Match(c.crash) }
 
 // Explain adds the cause to the failure of a key. In a batch, the host cannot tell for which key a
 // function was called, and readers must not learn about each other's. There it only replaces the SDK's

@@ -2,10 +2,10 @@
 import { Context, Result, absent, error, fetch, handle, retry, setting, text, value } from "./cocache";
 export * from "./cocache/exports"; // the functions that the host calls
 
-handle(load);
+handle(loadUser);
 
 // Loads the user whose ID is the key.
-function load(key: Uint8Array, ctx: Context): Result {
+function loadUser(key: Uint8Array, ctx: Context): Result {
   // Readers choose the key, so check it before it becomes part of a URL.
   if (key.length == 0 || !key.every((c: u8): bool => c >= 0x30 && c <= 0x39)) return absent();
   const id = text(key);

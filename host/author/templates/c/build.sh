@@ -1,11 +1,31 @@
 #!/bin/sh
-# Builds loader.wasm with clang and wasm-ld (Debian: clang, lld). With
-# -g -O0 instead of -O2, traps report their function and source line.
+# Builds loader.wasm from the .c and .cpp files in this directory, and passes its arguments to clang.
+# With -g -O0, traps report their source line.
 set -eu
 cd "$(dirname "$0")"
-if ! clang --print-targets | grep wasm32 >/dev/null; then
-  echo 'build.sh: found no clang with the wasm32 target. On Debian, run: apt install clang lld' >&2
-  echo "On macOS, run: brew install llvm lld, and put the bin directory of that LLVM first in PATH" >&2
+for file in *.c *.cpp; do
+  [ ! -f "$file" ] || set -- "./$file" "$@"
+done
+language=c
+case " $* " in *'.cpp '* | *'.cc '*) language=c++; set -- "$@" -lc++ -lc++abi ;; esac
+case " $* " in *' -g'*) ;; *) set -- -Wl,--strip-debug "$@" ;; esac
+[ -z "${WASI_SYSROOT-}" ] || set -- --sysroot="$WASI_SYSROOT" "$@"
+
+# Older toolchains call the target wasm32-wasi.
+has_libraries() {
+  printf '#include <stdio.h>\n#ifdef __cplusplus\n#include <cstdio>\n#endif\nint main() {}\n' |
+    clang --target="$1" ${WASI_SYSROOT:+"--sysroot=$WASI_SYSROOT"} -x $language -o /dev/null - 2>/dev/null
+}
+target=wasm32-wasip1
+has_libraries $target || target=wasm32-wasi
+if ! has_libraries $target; then
+  echo "build.sh: clang cannot build $language for WASI, which needs wasm-ld and wasi-libc, and for C++ also libc++." >&2
+  echo 'On Debian, run: apt install clang lld wasi-libc libclang-rt-dev-wasm32 libc++-dev-wasm32' >&2
+  echo 'Elsewhere, put the bin directory of wasi-sdk first in PATH, or see README.md.' >&2
   exit 1
 fi
-clang --target=wasm32 -nostdlib -ffreestanding -O2 -mbulk-memory -ffile-prefix-map="$PWD"=. -Wall -Wl,--no-entry -o loader.wasm loader.c
+
+# --stack-first makes a stack overflow trap. Without it, the stack overwrites the module's data.
+# With -mbulk-memory, older compilers need -ftls-model for errno.
+clang --target=$target -mexec-model=reactor -O2 -mbulk-memory -ftls-model=local-exec -fno-exceptions \
+  -ffile-prefix-map="$PWD"=. -Wall -Wl,--stack-first -Wl,-z,stack-size=262144 -o loader.wasm "$@"
