@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -200,11 +199,9 @@ func inspectImports(m *gate.Module) error {
 			return fmt.Errorf("the module imports the function %s, which needs a newer release of cocache; "+
 				"upgrade cocache, or rebuild the module with this release's SDK", loader.Clean(f.Module+"."+f.Name))
 		}
-		if i < 0 && socketImport.MatchString(f.Name) {
-			return fmt.Errorf("the module imports the function %s, but a Wasm loader has no sockets; send HTTP requests with the SDK's fetch", loader.Clean(f.Module+"."+f.Name))
-		}
 		if i < 0 {
-			return fmt.Errorf("the module imports the function %s, which the host does not provide; only cocache, WASI preview 1 and Extism functions are available", loader.Clean(f.Module+"."+f.Name))
+			return fmt.Errorf("the module imports the function %s, which the host does not provide; only cocache, WASI preview 1 and Extism functions are available, "+
+				"and the SDK's fetch takes the place of sockets", loader.Clean(f.Module+"."+f.Name))
 		}
 		if want := offers[i].Signature; !f.Equal(want) {
 			return fmt.Errorf("the module imports %s.%s with the type %s; expected %s", f.Module, f.Name, typeText(f.Signature), typeText(want))
@@ -215,9 +212,6 @@ func inspectImports(m *gate.Module) error {
 	}
 	return nil
 }
-
-// socketImport matches the socket functions of POSIX, and those that other runtimes add to WASI.
-var socketImport = regexp.MustCompile(`^(sock_|(socket|connect|getaddrinfo)$)`)
 
 // isWasmBindgen recognizes an import both before and after wasm-bindgen's tool has processed the module.
 func isWasmBindgen(f gate.Function) bool {

@@ -57,7 +57,7 @@ func TestSocketImportIsRefusedWithRemedy(t *testing.T) {
 	for _, f := range []imported{{module: "env", name: "socket"}, {module: wasi, name: "sock_open"}} {
 		module := good()
 		module.imports = []imported{f}
-		wantRefusal(t, module.bytes(), "no sockets; send HTTP requests with the SDK's fetch")
+		wantRefusal(t, module.bytes(), "fetch takes the place of sockets")
 	}
 }
 

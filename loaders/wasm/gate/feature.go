@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 )
@@ -16,23 +15,10 @@ type feature struct {
 	advice string
 }
 
-const (
-	scriptAdvice = "deploy the script itself, which needs no Wasm: cocache-run deploy NAMESPACE loader.js"
-	wasmGCAdvice = "Kotlin, Dart, Scala and other compilers that rely on WasmGC cannot build without it; compile to JavaScript and deploy " +
-		"that script, or use another language. With AssemblyScript, remove --enable gc. With wasm-opt, remove --all-features"
-)
+const scriptAdvice = "deploy the script itself, which needs no Wasm: cocache-run deploy NAMESPACE loader.js"
 
-// componentFeature returns components, with other advice if the binary names a toolchain that builds nothing else.
-func componentFeature(binary []byte) *feature {
-	f := *components
-	switch {
-	case bytes.Contains(binary, []byte("ComponentizeJS")):
-		f.advice = "instead of using ComponentizeJS, " + scriptAdvice
-	case bytes.Contains(binary, []byte("componentize_py")):
-		f.advice = "componentize-py builds only components, so use another language"
-	}
-	return &f
-}
+const wasmGCAdvice = "Kotlin, Dart, Scala and other compilers that rely on WasmGC cannot build without it; compile to JavaScript and deploy " +
+	"that script, or use another language. With AssemblyScript, remove --enable gc. With wasm-opt, remove --all-features"
 
 func withoutRustFeature(name string) string {
 	return "set RUSTFLAGS='-C target-feature=-" + name + "'"
@@ -43,7 +29,8 @@ var (
 		name: "the component model (WASI preview 2 or later)", rust: "use cargo build --target wasm32-wasip1", clang: "use --target=wasm32-wasip1",
 		golang: "use GOOS=wasip1 GOARCH=wasm, or tinygo -target=wasip1", assemblyScript: "deploy the output of asc without wrapping it",
 	}
-	tailCalls = &feature{
+	scriptComponents = &feature{name: components.name, advice: "instead of using ComponentizeJS, " + scriptAdvice}
+	tailCalls        = &feature{
 		name: "tail calls", rust: withoutRustFeature("tail-call"), clang: "add -mno-tail-call",
 	}
 	exceptions = &feature{

@@ -75,7 +75,6 @@ func TestRefusalAdvisesTheModulesToolchain(t *testing.T) {
 	}{
 		{component("rustc"), "--target wasm32-wasip1"},
 		{component("ComponentizeJS"), "deploy the script itself"},
-		{component("libcomponentize_py_runtime.so"), "componentize-py builds only components"},
 		{importsMemory("javy_quickjs_provider_v1"), "without -C dynamic"},
 		{importsMemory("javy-default-plugin-v3"), "without -C dynamic"},
 		{importsMemory("env"), "must define its own memory"},

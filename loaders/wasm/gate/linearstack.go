@@ -8,11 +8,8 @@ package gate
 // It is much cheaper than Rewrite, and reports false for a module that it cannot read.
 func HasStackAboveData(module []byte) bool {
 	m, err := parse(module)
-	if err != nil {
-		return false
-	}
 	_, bottom := m.linearStack()
-	return bottom > 0
+	return err == nil && bottom > 0
 }
 
 // linearStack returns Module.StackTop and Module.StackBottom. It must run before the module is rewritten.
@@ -28,9 +25,7 @@ func (m *module) linearStack() (top, bottom uint32) {
 	var dataEnd int64
 	segments, _ := m.readData() // rewriteData reports the error
 	for _, s := range segments {
-		if s.offset >= 0 {
-			dataEnd = max(dataEnd, s.offset+int64(len(s.bytes)))
-		}
+		dataEnd = max(dataEnd, s.offset+int64(len(s.bytes)))
 	}
 	// Only the last segment counts, because a snapshot of a started module also has segments within its stack.
 	if dataEnd > initial.number {

@@ -127,7 +127,10 @@ func parse(binary []byte) (*module, error) {
 	r := &reader{data: binary}
 	m := &module{}
 	if len(binary) >= len(header) && bytes.HasPrefix(binary, header[:4]) && binary[6] == componentLayer {
-		r.unsupported(componentFeature(binary))
+		if bytes.Contains(binary, []byte("ComponentizeJS")) { // in the producers section
+			r.unsupported(scriptComponents)
+		}
+		r.unsupported(components)
 	}
 	if !bytes.Equal(r.bytes(min(len(header), r.left())), header) {
 		r.at = 0

@@ -9,7 +9,6 @@ done
 language=c
 case " $* " in *'.cpp '* | *'.cc '*) language=c++; set -- "$@" -lc++ -lc++abi ;; esac
 case " $* " in *' -g'*) ;; *) set -- -Wl,--strip-debug "$@" ;; esac
-[ -z "${WASI_SYSROOT-}" ] || set -- --sysroot="$WASI_SYSROOT" "$@"
 
 # Older toolchains call the target wasm32-wasi.
 has_libraries() {
@@ -20,12 +19,11 @@ target=wasm32-wasip1
 has_libraries $target || target=wasm32-wasi
 if ! has_libraries $target; then
   echo "build.sh: clang cannot build $language for WASI, which needs wasm-ld and wasi-libc, and for C++ also libc++." >&2
-  echo 'On Debian, run: apt install clang lld wasi-libc libclang-rt-dev-wasm32 libc++-dev-wasm32' >&2
-  echo 'Elsewhere, put the bin directory of wasi-sdk first in PATH, or see README.md.' >&2
+  echo 'On Debian, run: apt install clang lld wasi-libc libclang-rt-dev-wasm32 libc++-dev-wasm32 (for other systems, see README.md)' >&2
   exit 1
 fi
 
 # --stack-first makes a stack overflow trap. Without it, the stack overwrites the module's data.
 # With -mbulk-memory, older compilers need -ftls-model for errno.
 clang --target=$target -mexec-model=reactor -O2 -mbulk-memory -ftls-model=local-exec -fno-exceptions \
-  -ffile-prefix-map="$PWD"=. -Wall -Wl,--stack-first -Wl,-z,stack-size=262144 -o loader.wasm "$@"
+  ${WASI_SYSROOT:+"--sysroot=$WASI_SYSROOT"} -ffile-prefix-map="$PWD"=. -Wall -Wl,--stack-first -Wl,-z,stack-size=262144 -o loader.wasm "$@"
