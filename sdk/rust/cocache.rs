@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// The result of a load. `?` converts to an `Error` whatever it converts to a `Box<dyn Error>`:
 /// any `std::error::Error`, an `anyhow::Error`, a `String` or a `&str`. With the feature
-/// `send-sync-errors`, that box is a `Box<dyn Error + Send + Sync>`.
+/// `display-errors`, it converts whatever has `Display`, such as a `Box<dyn Error + Send + Sync>`.
 pub type Result = std::result::Result<Answer, Error>;
 
 /// Information about the current load.
@@ -132,13 +132,16 @@ impl Error {
     }
 }
 
-// Rust's coherence rules allow a conversion through only one of these boxes.
-#[cfg(not(feature = "send-sync-errors"))]
-type BoxedError<'a> = Box<dyn std::error::Error + 'a>;
-#[cfg(feature = "send-sync-errors")]
-type BoxedError<'a> = Box<dyn std::error::Error + Send + Sync + 'a>;
+// Rust's coherence rules allow only one of these conversions. The first takes every kind of box, but cannot see sources.
+#[cfg(feature = "display-errors")]
+impl<E: Display> From<E> for Error {
+    fn from(e: E) -> Error {
+        error("", format!("{e:#}")) // anyhow then adds its causes
+    }
+}
 
-impl<'a, E: Into<BoxedError<'a>>> From<E> for Error {
+#[cfg(not(feature = "display-errors"))]
+impl<'a, E: Into<Box<dyn std::error::Error + 'a>>> From<E> for Error {
     fn from(e: E) -> Error {
         let e = e.into();
         let mut message = e.to_string();

@@ -63,6 +63,7 @@ func TestOrdinaryRust(t *testing.T) {
 		says output 'info: half a line'
 		says anyhow 'parse the age: invalid digit'
 		says box 'a boxed error'
+		says shared 'a shared error'
 		says string 'a String'
 		says str 'a str'
 		says borrowed 'ask the API: fetch https://api.invalid: not allowed'

@@ -31,7 +31,7 @@ var libraryCases = map[string][]libraryCase{
 	}},
 	"rust": {{
 		name: "rust", file: "/usr/share/cargo/registry/http-0.2.7", debianPackage: "librust-http-dev",
-		prepare: `sed -i 's/^serde_json.*/http = "=0.2.7"/; s/^default = .*/default = ["http", "send-sync-errors"]/' Cargo.toml
+		prepare: `sed -i 's/^serde_json.*/http = "=0.2.7"/; s/^default = .*/default = ["http", "display-errors"]/' Cargo.toml
 			(cd /; cargo build --manifest-path "$OLDPWD/native/Cargo.toml" --target-dir "$OLDPWD/native/target" \
 				--config 'source.crates-io.replace-with="debian"' --config 'source.debian.directory="/usr/share/cargo/registry"')
 			reference() { native/target/debug/native "$1"; }`,

@@ -29,6 +29,19 @@ wrk.headers["Accept-Language"] = "en-US,en;q=0.9"
 wrk.headers["User-Agent"] = "Mozilla/5.0 (X11; Linux x86_64) Chrome/140.0.0.0"
 wrk.headers["Sec-Fetch-Mode"] = "cors"
 `
+	fourLanguages = `
+local requests, sent = {}, 0
+function init()
+  for i, language in ipairs({"en", "de", "fr", "es"}) do
+    wrk.headers["Accept-Language"] = language
+    requests[i] = wrk.format()
+  end
+end
+function request()
+  sent = sent + 1
+  return requests[sent % 4 + 1]
+end
+`
 	manyHeaders = "for n = 1, 4000 do wrk.headers['h' .. n] = '' end\n"
 	manyOptions = `wrk.headers["Connection"] = "keep-alive" .. string.rep(",z", 14000)` + "\n"
 )
@@ -103,6 +116,33 @@ func TestRoutes(t *testing.T) {
 		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders+manyOptions),
 		throughRoute(b.start(*binary, plainRoute), "/no-store/item", manyHeaders))
 
+	t.Logf("Responses have 1 KiB. %s\n\n%s", harness.CompareMethod, &b.table)
+}
+
+// TestVariants compares hits of URLs with and without variants with release 0.6.0.
+func TestVariants(t *testing.T) {
+	prereq.OptIn(t, *compareRelease, "-compare-release")
+	if *binary == "" {
+		*binary = harness.Build(t)
+	}
+	document := harness.Document("", 1<<10)
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "max-age=600")
+		w.Header()["Vary"] = r.URL.Query()["vary"]
+		_, _ = io.WriteString(w, document)
+	}))
+	defer origin.Close()
+	b := &routeBench{T: t, origin: origin.URL}
+	current, old := b.start(*binary, plainRoute), b.start(released.Version("0.6.0").Binary(t), plainRoute)
+	for _, w := range []struct {
+		name, path, script string
+		target             float64
+	}{
+		{"Hits without variants", "/item", browserHeaders, 0.97},
+		{"Hits of four languages", "/item?vary=Accept-Language", browserHeaders + fourLanguages, 0.9},
+	} {
+		b.table.Compare(t, w.name+", relative to release 0.6.0", w.target, throughRoute(current, w.path, w.script), throughRoute(old, w.path, w.script))
+	}
 	t.Logf("Responses have 1 KiB. %s\n\n%s", harness.CompareMethod, &b.table)
 }
 

@@ -62,11 +62,10 @@ type site struct {
 }
 
 func newSite(t *testing.T, m mode) *site {
-	free := func() string { return fmt.Sprint("127.0.0.1:", redistest.FreePort(t)) }
-	s := &site{T: t, mode: m, dir: t.TempDir(), origin: free(), log: new(capture.Buffer), results: map[string]string{}}
+	s := &site{T: t, mode: m, dir: t.TempDir(), origin: freeAddress(t), log: new(capture.Buffer), results: map[string]string{}}
 	s.address = s.origin
 	if m != direct {
-		s.address = free()
+		s.address = freeAddress(t)
 	}
 	s.url = "http://" + s.address
 	s.env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "TMPDIR=" + s.dir, "LANG=C.UTF-8"}
@@ -327,7 +326,7 @@ func installed(t testing.TB, name string) string {
 	prefix := os.Getenv("COCACHE_TEST_APPLICATIONS")
 	path := filepath.Join(prefix, name)
 	if _, err := os.Stat(path); prefix == "" || err != nil {
-		prereq.Missing(t, "Django, rclone and WordPress", "run .ci/run setup, and set COCACHE_TEST_APPLICATIONS as it does")
+		prereq.Missing(t, "Django, nginx, rclone and WordPress", "run .ci/run setup, and set COCACHE_TEST_APPLICATIONS as it does")
 	}
 	return path
 }

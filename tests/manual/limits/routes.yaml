@@ -31,10 +31,14 @@ limits:
     constant: internal/httploader.maxVaryNames
     scope: entry
     beyond: The response is served but not cached, with the reason `vary`.
-  - name: "Further variants of a URL, or with `credentials: key` of a URL and one set of credentials"
+  - name: "Variants of a URL, or with `credentials: key` of a URL and one set of credentials"
     constant: internal/httploader.MaxVariants
     scope: key
-    beyond: The response is not cached, with the reason `too-many-variants`. That can happen earlier, and becomes more likely near the limit. Requests with a header that is not known to be harmless have as many more.
+    beyond: A new variant is not cached, with the reason `too-many-variants`, until a second request [evicts another](http-caching.md#room-for-variants). Requests with a header that is not known to be harmless have as many more.
+  - name: Different lists of headers in the `Vary` of a URL's variants
+    constant: internal/httploader.maxLists
+    scope: key
+    beyond: The variants of the earlier lists are loaded again.
   - name: Size up to which clients join a stream of unknown length, as a share of `limits.max-value-bytes`
     value: 1/8
     source: internal/httploader/spool.go

@@ -219,6 +219,67 @@ func TestIndexOutlivesItsVariantsOnlyBriefly(t *testing.T) {
 	})
 }
 
+func TestVariantIsFoundAfterItsIndexHasEnded(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.policy.Local.MaxAge = time.Hour
+		a, b := w.instance(), w.instance()
+		w.originEchoes("", "Accept-Language", cacheable, byLanguage)
+		a.get("/p", "de", german)
+		a.get("/p", "fr", french)
+		a.get("/p", "fr", french)
+		sleep(5 * time.Minute)
+		b.get("/p", "de", german)
+		a.get("/p", "de", german)
+		w.expectRequests(3)
+	})
+}
+
+func TestReplacedMarkerHidesNothingOnOtherInstances(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, b := w.instance(), w.instance()
+		w.originSends(200, "private", "Cache-Control: private")
+		a.get("/p", "private", german)
+		w.originSends(200, "page", cacheable, byLanguage)
+		b.get("/p", "page", french)
+		w.originSends(502, "down")
+		a.get("/p", "page", french)
+	})
+}
+
+func TestReaderNamesAVariant(t *testing.T) {
+	for _, producer := range []string{"http", "handler"} {
+		t.Run(producer, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := producers[producer](w)
+				a.trusted = true
+				w.originSends(200, "page", cacheable)
+				named := []string{"X-Forwarded-Proto: https", "x-forwarded-host:shop.test", "Forwarded: proto=https"}
+				ctx, err := httploader.WithHeaders(context.Background(), named)
+				if err != nil {
+					w.Fatal(err)
+				}
+				if _, err := a.Get(ctx, "/p"); err != nil {
+					w.Fatal(err)
+				}
+				for _, path := range []string{"/p", "/other"} {
+					a.get(path, "page", "X-Forwarded-Proto: https", "X-Forwarded-Host: shop.test", "Forwarded: for=192.0.2.1;proto=https")
+				}
+				w.expectRequests(2)
+				own, plain := a.VariantWarning(ctx, "/p"), a.VariantWarning(context.Background(), "/p")
+				if own != "" || !strings.Contains(plain, "use --https") || !strings.Contains(plain, "--header 'X-Forwarded-Host: shop.test'") {
+					w.Errorf("the warnings are %q and %q", own, plain)
+				}
+			})
+		})
+	}
+	for _, line := range []string{"X-Forwarded-For: 10.0.0.1", "Forwarded: For=10.0.0.1;proto=https", "X-Http-Method-Override: DELETE",
+		"Authorization: ada", "Accept", "Accept: a\r\nCookie: b"} {
+		if _, err := httploader.WithHeaders(context.Background(), []string{line}); err == nil {
+			t.Errorf("%q is accepted", line)
+		}
+	}
+}
+
 func TestRepeatedVariantTakesThePlaceOfAnUnusedOne(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
@@ -259,8 +320,8 @@ func TestRequestIDsFillNoSlots(t *testing.T) {
 		}
 		w.expectRequests(100)
 
-		for _, path := range []string{"/p", "/p", "/p"} { // a value that returns is no request's ID
-			a.get(path, "image", "X-Amzn-Requestid: constant")
+		for range 3 { // a value that returns is no request's ID
+			a.get("/p", "image", "X-Amzn-Requestid: constant")
 		}
 		w.expectRequests(2)
 	})

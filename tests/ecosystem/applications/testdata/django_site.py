@@ -1,4 +1,7 @@
-"""A Django project with the admin site. It keeps its data in the working directory, and listens on argv[1]."""
+"""A Django project with the admin site. It keeps its data in the working directory, and listens on argv[1].
+
+With a further argument, it redirects to https, unless a load balancer says that the client has used that.
+"""
 
 import sys
 from pathlib import Path
@@ -14,7 +17,9 @@ settings.configure(
     DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "site.db"}},
     PASSWORD_HASHERS=["django.contrib.auth.hashers.MD5PasswordHasher"],  # the default is slow on purpose
     INSTALLED_APPS=[f"django.contrib.{app}" for app in ("admin", "auth", "contenttypes", "messages", "sessions")],
-    MIDDLEWARE=[
+    SECURE_SSL_REDIRECT=len(sys.argv) > 2,
+    SECURE_PROXY_SSL_HEADER=("HTTP_X_FORWARDED_PROTO", "https"),
+    MIDDLEWARE=["django.middleware.security.SecurityMiddleware"] * (len(sys.argv) > 2) + [
         "django.contrib.sessions.middleware.SessionMiddleware",
         "django.middleware.common.CommonMiddleware",
         "django.middleware.csrf.CsrfViewMiddleware",
@@ -41,6 +46,7 @@ from django.http import FileResponse, HttpResponse
 from django.shortcuts import redirect
 from django.urls import path
 from django.views.decorators.cache import cache_control
+from django.views.decorators.vary import vary_on_headers
 
 
 def home(request):
@@ -51,6 +57,12 @@ def home(request):
 @cache_control(max_age=600)
 def about(request):
     return HttpResponse(f"This is {request.build_absolute_uri()}", content_type="text/plain")
+
+
+@cache_control(max_age=1, stale_if_error=3600)
+@vary_on_headers("Accept-Language")
+def news(request):
+    return HttpResponse(f"News in {request.headers['Accept-Language']}", content_type="text/plain")
 
 
 @login_required
@@ -67,6 +79,7 @@ def download(request):
 urlpatterns = [
     path("", home),
     path("about", about),
+    path("news", news),
     path("upload", upload),
     path("files/report.bin", download),
     path("admin/", admin.site.urls),

@@ -26,6 +26,7 @@ fn load_user(key: &[u8], _ctx: &Context) -> cocache::Result {
         }
         "anyhow" => "x".parse::<u8>().context("parse the age")?.to_string(),
         "box" => Err(Box::<dyn std::error::Error>::from("a boxed error"))?,
+        "shared" => Err(Box::<dyn std::error::Error + Send + Sync>::from("a shared error"))?,
         "string" => Err(String::from("a String"))?,
         "str" => None.ok_or("a str")?,
         "borrowed" => cocache::fetch(&url).context("ask the API")?.url,
