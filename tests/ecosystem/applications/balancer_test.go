@@ -96,7 +96,7 @@ func TestDjangoBehindNginx(t *testing.T) {
 	t.Run("without trust", func(t *testing.T) {
 		untrusting := newSite(t, proxied)
 		untrusting.origin = s.origin
-		untrusting.proxy("--pass-host")
+		untrusting.proxy("--host", "shop.example.com", "--pass-host")
 		b := untrusting.startBalancer()
 		for range 3 {
 			b.visit("https://"+b.secure+"/about", "en", "301", "Location: https://shop.example.com/about")
@@ -108,7 +108,8 @@ func TestDjangoBehindNginx(t *testing.T) {
 	})
 
 	api := freeAddress(t)
-	config := s.run(binary, "proxy", "http://"+s.origin, "--listen", s.address, "--pass-host", "--trusted-proxies", "127.0.0.1/32", "--print-config")
+	config := s.run(binary, "proxy", "http://"+s.origin, "--listen", s.address,
+		"--host", "shop.example.com", "--pass-host", "--trusted-proxies", "127.0.0.1/32", "--print-config")
 	config = strings.Replace(config, "mode: embedded\n", "mode: embedded\n  command-timeout: 20s\n", 1)
 	s.startProxy(func(admin string) []string {
 		listeners := fmt.Sprintf("listen:\n  http: { address: %q }\n  admin: { address: %q }\n", api, admin)

@@ -17,6 +17,7 @@ settings.configure(
     DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "site.db"}},
     PASSWORD_HASHERS=["django.contrib.auth.hashers.MD5PasswordHasher"],  # the default is slow on purpose
     INSTALLED_APPS=[f"django.contrib.{app}" for app in ("admin", "auth", "contenttypes", "messages", "sessions")],
+    ALLOWED_HOSTS=["127.0.0.1", "localhost", "shop.example.com"],
     SECURE_SSL_REDIRECT=len(sys.argv) > 2,
     SECURE_PROXY_SSL_HEADER=("HTTP_X_FORWARDED_PROTO", "https"),
     MIDDLEWARE=["django.middleware.security.SecurityMiddleware"] * (len(sys.argv) > 2) + [
