@@ -1,10 +1,6 @@
 package main
 
-import (
-	"net/url"
-
-	"github.com/cocache/cocache/internal/httploader"
-)
+import "net/url"
 
 // variantFlags name one variant of a URL, in a namespace with the http loader or a fetch handler.
 type variantFlags struct {
@@ -19,7 +15,7 @@ func (f variantFlags) query() url.Values {
 		query.Add("header", line)
 	}
 	if f.HTTPS {
-		query.Add("header", httploader.HTTPSHeader)
+		query.Add("header", "X-Forwarded-Proto: https")
 	}
 	return query
 }

@@ -75,7 +75,7 @@ type verification struct {
 }
 
 var outcomeTexts = map[string]string{
-	"not-cached": "not cached: Redis has no live entry that a plain read would get, so there is nothing to compare",
+	"not-cached": "not cached: Redis has no live entry that a plain read would get, so there is nothing to compare (--https and --header name another variant of a URL)",
 	"changed":    "changed: the entry was invalidated or replaced during the check, or it expired",
 	"volatile":   "volatile: the loader returns another value on every call",
 }
@@ -114,7 +114,7 @@ func verificationText(r admin.Verification) string {
 	if r.Fresh+r.Stale == 0 {
 		lines = append(lines, "warning: no entry was compared, so stale entries may exist")
 		if r.Skipped > 0 {
-			lines = append(lines, "skipped entries had expired or changed, or are other variants of a URL; name one with --https or --header")
+			lines = append(lines, "skipped entries had expired or changed, or are variants of a URL for another scheme, Vary or credentials; name a variant with --https or --header")
 		}
 	}
 	if r.Volatile > 0 {

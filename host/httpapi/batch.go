@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -9,7 +10,6 @@ import (
 	"github.com/cocache/cocache/host/httpapi/caching"
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
-	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
@@ -30,11 +30,6 @@ func (c *call) batchGet() *problem.Problem {
 	if want, refused = c.awaitPosition(want); refused != nil {
 		return refused
 	}
-	if proxy := httpcache.Of(c.space); proxy != nil && len(keys) > 0 {
-		if warning := proxy.VariantWarning(c.Request.Context(), bytesOf(keys[:1])[0]); warning != "" {
-			c.setHeader("Cocache-Warning", warning)
-		}
-	}
 	return c.Repeat(func() *problem.Problem { return c.readBatch(keys, want) })
 }
 
@@ -49,9 +44,24 @@ func (c *call) readBatch(keys []jsonform.Name, want cache.Want) *problem.Problem
 		return problem.Of(c.Request.Context(), err)
 	}
 	if c.Hold(sizeOf(found)) {
+		c.warnOfVariant(keys, found)
 		c.answerRead(keys, found, want)
 	}
 	return nil
+}
+
+// variantReader is the Reader of a namespace with the http loader or a fetch handler.
+type variantReader interface {
+	VariantWarning(ctx context.Context, key string, found cache.Lookup) string
+}
+
+// warnOfVariant judges a batch by its first key.
+func (c *call) warnOfVariant(keys []jsonform.Name, found []cache.Item) {
+	if reader, ok := c.space.Reader.(variantReader); ok && len(keys) > 0 {
+		if warning := reader.VariantWarning(c.Request.Context(), bytesOf(keys[:1])[0], found[0].Lookup); warning != "" {
+			c.setHeader("Cocache-Warning", warning)
+		}
+	}
 }
 
 // sizeOf returns the memory of a batch's results.

@@ -11,7 +11,6 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/host/internal/access"
-	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/internal/serving/request"
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/verify"
@@ -77,7 +76,8 @@ func (c *call) Serve() *problem.Problem {
 		}
 	}
 	if lines := c.query[request.HeaderParameter]; lines != nil {
-		if refused := c.SelectVariant(lines, httpcache.Of(c.space) != nil); refused != nil {
+		_, hasVariants := c.space.Reader.(variantReader)
+		if refused := c.SelectVariant(lines, hasVariants); refused != nil {
 			return refused
 		}
 	}
@@ -103,6 +103,9 @@ func (c *call) Serve() *problem.Problem {
 func unknownParameter(known []string) *problem.Problem {
 	if len(known) == 0 {
 		return problem.InvalidRequest("this operation accepts no query parameters; write a ? in a key as %3F")
+	}
+	if slices.Equal(known, variantParameters) {
+		return problem.InvalidRequest("this operation accepts only the query parameter header; write a ? in a key as %3F")
 	}
 	return problem.InvalidRequest("unknown query parameter; this operation accepts " + strings.Join(known, " and "))
 }

@@ -23,9 +23,6 @@ var variantHeaders = []string{
 	"X-Forwarded-Ssl", "X-Original-Host", "X-Scheme", "X-Url-Scheme",
 }
 
-// HTTPSHeader is what a load balancer says of an https visitor. A listener with TLS says the same.
-const HTTPSHeader = "X-Forwarded-Proto: https"
-
 // WithHeaders returns a context in which RequestFor adds header lines, such as "Accept-Language: de". A loader
 // that the read calls does not inherit them.
 func WithHeaders(ctx context.Context, lines []string) (context.Context, error) {
@@ -57,19 +54,21 @@ func withoutAddresses(forwarded string) string {
 	}), ";")
 }
 
-// NamesVariant reports whether the context is from WithHeaders.
-func NamesVariant(ctx context.Context) bool {
-	who := caller.From(ctx)
-	return who != nil && who.Variant != nil
+// NamedHeaders returns the headers of a context from WithHeaders, or nil.
+func NamedHeaders(ctx context.Context) http.Header {
+	if who := caller.From(ctx); who != nil {
+		return who.Variant
+	}
+	return nil
 }
 
 // RequestFor is Loader.PlainRequest with the headers of the context, as if a trusted proxy had sent them.
 func RequestFor(ctx context.Context, l *Loader, key string) (Request, bool) {
 	r, ok := l.PlainRequest(key)
-	if !ok || !NamesVariant(ctx) {
+	given := NamedHeaders(ctx)
+	if !ok || given == nil {
 		return r, ok
 	}
-	given := http.Header(caller.From(ctx).Variant)
 	if l.handler != nil {
 		if host := NormalHost(firstMember(given, "X-Forwarded-Host")); host != "" && host != r.site.host {
 			r.site.host, r.site.isNamed = host, false

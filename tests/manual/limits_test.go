@@ -66,8 +66,9 @@ func TestLimitTables(t *testing.T) {
 	}
 }
 
-// limitPath matches the settings that are evidently limits. An on-max-lag only says what happens beyond one.
-var limitPath = regexp.MustCompile(`\blimits\.|\.max-|-max-(age|bytes)$`)
+// limitPath matches the settings that are evidently limits. An on-max-lag only says what happens beyond one,
+// and the max-version of TLS chooses a protocol.
+var limitPath = regexp.MustCompile(`\blimits\.|\.max-[^v]|\.max-value|-max-(age|bytes)$`)
 
 func TestEveryConfigurableLimitHasARow(t *testing.T) {
 	listed := map[string]bool{}

@@ -250,6 +250,7 @@ operations:
     responses:
       "200":
         description: One item per key, in request order
+        headers: { Cocache-Warning: { $ref: "#/components/headers/Cocache-Warning" } }
         content:
           application/json:
             schema:
@@ -395,6 +396,7 @@ parameters:
   sample: { in: query, description: Maximum number of keys to check, schema: { type: integer, minimum: 1, maximum: 100000, default: 1000 } }
   rate: { in: query, description: "Maximum loads per second; the namespace's rate-limit also caps it", schema: { type: integer, minimum: 1, maximum: 10000, default: 100 } }
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }
+  header: { in: query, description: "A header line such as X-Forwarded-Proto: https, which names a variant of a URL. Requires the http loader or a fetch handler", schema: { type: array, items: { type: string } } }
   repair: { in: query, description: Invalidate the stale entries, schema: { type: boolean, default: false } }
   dry-run: { in: query, description: Run the checks without changing anything, schema: { type: boolean, default: false } }
   regions: { in: query, description: Also ask the other regions whether they run the live version, schema: { type: boolean, default: false } }
@@ -444,6 +446,7 @@ components:
     Cache-Status: { description: "Source of the response (RFC 9211), with one entry per tier consulted, cocache-l1 (Redis) and cocache-l2 (this instance). An expired value has a negative ttl and the detail stale-while-revalidate, stale-if-error or stale-soft-timeout", schema: { type: string } }
     Cocache-TTL: { description: "Remaining TTL in whole seconds, or forever. It caps max-age and s-maxage in Cache-Control, including the time that stale-while-revalidate and stale-if-error add; 0 implies no-store", schema: { type: string, pattern: "^([0-9]+|forever)$" } }
     Cocache-Position: { description: "Names the write, for a read in any region. Absent without a region section, and if the write is not sent to other regions or is queued", schema: { type: string } }
+    Cocache-Warning: { description: "Says why the visitors of the namespace's routes may get another variant of the first URL", schema: { type: string } }
     Cocache-Version: { description: "The value's version, in versioned namespaces", schema: { $ref: "#/components/schemas/Version" } }
     ETag: { description: "Identifies the value's content. In a store it identifies one write, so writing the same bytes again changes it", schema: { type: string } }
   schemas:

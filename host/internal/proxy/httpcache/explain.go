@@ -30,7 +30,7 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 		e = u.explainSlot(ctx, &r, e).Explanation
 	}
 	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.unlisted.explanation(unlistedMisses)
-	if warning := u.proxy.VariantWarning(ctx, url); warning != "" {
+	if warning := u.proxy.visitorWarning(&r); warning != "" {
 		e.Why += "\n" + warning
 	}
 	if u.loader.OnAllHosts(url) {
@@ -42,7 +42,7 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 // usesSlot reports whether explain looks past the entry in the URL's key. Without headers, it describes
 // a URL's only variant, whomever that is for.
 func usesSlot(ctx context.Context, r *httploader.Request, e httploader.Entry) bool {
-	return httploader.IsIndex(e) || httploader.NamesVariant(ctx) && e.Flags != 0 && r.Judge(e) == httploader.Mismatch
+	return httploader.IsIndex(e) || httploader.NamedHeaders(ctx) != nil && e.Flags != 0 && r.Judge(e) == httploader.Mismatch
 }
 
 type explainedSlot struct {
@@ -68,7 +68,8 @@ func (u URLs) explainSlot(ctx context.Context, r *httploader.Request, ofURL expl
 	if len(free) > 0 {
 		return free[0]
 	}
-	ofURL.Next = explain.Next{Where: "origin", Why: "the URL has no room for the variant of this request"}
+	ofURL.Next = explain.Next{Where: "origin", Why: "the URL has no room for the variant of this request, unless that is repeated"}
+	ofURL.L2, ofURL.L1 = nil, explain.Entry{State: explain.Nothing}
 	return explainedSlot{ofURL, r.Key()}
 }
 

@@ -85,7 +85,7 @@ func (v Verified) readAnyHost(ctx context.Context, key string, want cache.Want) 
 	found, err := v.cache.Read(ctx, key, want)
 	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
 	r, ok := httploader.RequestLike(v.loader, key, entry)
-	if !ok || httploader.NamesVariant(ctx) {
+	if !ok || httploader.NamedHeaders(ctx) != nil {
 		return cache.Lookup{Kind: cache.Unpopulated}, nil, err
 	}
 	unwrap(&found, entry)

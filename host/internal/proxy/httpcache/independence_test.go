@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
 )
 
 var variantSeeds = flag.Uint64("variant-seeds", 12, "the number of seeds for each case of TestEachClientGetsWhatItWouldGetAlone")
@@ -265,7 +266,7 @@ func TestReaderNamesAVariant(t *testing.T) {
 					a.get(path, "page", "X-Forwarded-Proto: https", "X-Forwarded-Host: shop.test", "Forwarded: for=192.0.2.1;proto=https")
 				}
 				w.expectRequests(2)
-				own, plain := a.VariantWarning(ctx, "/p"), a.VariantWarning(context.Background(), "/p")
+				own, plain := a.VariantWarning(ctx, "/p", cache.Lookup{}), a.VariantWarning(context.Background(), "/p", cache.Lookup{})
 				if own != "" || !strings.Contains(plain, "use --https") || !strings.Contains(plain, "--header 'X-Forwarded-Host: shop.test'") {
 					w.Errorf("the warnings are %q and %q", own, plain)
 				}
@@ -280,6 +281,20 @@ func TestReaderNamesAVariant(t *testing.T) {
 	}
 }
 
+func TestReaderIsWarnedOfALanguagesVariant(t *testing.T) {
+	bubble(t, func(w *world) {
+		a := w.instance()
+		w.originSends(200, "page", cacheable, byLanguage)
+		inGerman, _ := httploader.WithHeaders(context.Background(), []string{german})
+		for ctx, warns := range map[context.Context]bool{context.Background(): true, inGerman: false} {
+			found, err := a.Get(ctx, "/p")
+			if warning := a.VariantWarning(ctx, "/p", found); err != nil || strings.Contains(warning, "Accept-Language") != warns {
+				w.Errorf("with %v, the warning is %q, %v", httploader.NamedHeaders(ctx), warning, err)
+			}
+		}
+	})
+}
+
 func TestRepeatedVariantTakesThePlaceOfAnUnusedOne(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.instance()
@@ -291,6 +306,9 @@ func TestRepeatedVariantTakesThePlaceOfAnUnusedOne(t *testing.T) {
 		const popular = 20
 		for i := range 600 {
 			a.get("/p", "page", fmt.Sprint("Next-Url: /once/", i))
+		}
+		if found, err := a.Get(context.Background(), "/p"); err != nil || !strings.HasSuffix(found.Value, "page") {
+			w.Errorf("a read by key got %v %q, %v", found.Kind, found.Value, err)
 		}
 		for range 3 {
 			for i := range popular {

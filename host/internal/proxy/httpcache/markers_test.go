@@ -40,9 +40,8 @@ func TestFirstCacheableResponseReplacesAMarker(t *testing.T) {
 		a.get("/a", "shared")
 		w.expectRequests(1)
 		w.originSends(200, "later", cacheable)
-		b.get("/a", "later") // its memory still has the marker
-		b.get("/a", "shared")
-		w.expectRequests(1)
+		b.get("/a", "shared") // its memory has lost the marker too
+		w.expectRequests(0)
 	})
 }
 

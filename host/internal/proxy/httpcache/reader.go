@@ -151,7 +151,7 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want, reas
 	case m.private != nil && p.isHandler:
 		return lookupOfOwn(m.private.Value), nil
 	case m.private != nil, m.outdated:
-	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value && !m.readOnly:
+	case err != nil, m.verdict == httploader.Usable, m.found.Kind != cache.Value && !m.readOnly && m.verdict != httploader.Mismatch:
 		return m.found, err
 	case want.Held:
 		return cache.Lookup{Kind: cache.Unpopulated}, nil

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/cache"
 )
 
 const (
@@ -32,7 +33,7 @@ type visitorCounts struct {
 func flagsOf(r *httploader.Request) string {
 	var flags []string
 	for _, line := range httploader.LocatingHeaders(r) {
-		if line == httploader.HTTPSHeader {
+		if line == "X-Forwarded-Proto: https" {
 			flags = slices.Insert(flags, 0, "--https")
 			continue
 		}
@@ -76,13 +77,32 @@ func (v *visitorCounts) commonest(own string) (flags string, isKnown bool) {
 	return flags, true
 }
 
-// VariantWarning returns a message if a read of the key with this context gets another variant than the visitors do.
-func (p *Proxy) VariantWarning(ctx context.Context, key string) string {
+// VariantWarning returns a message if the result of reading a key with this context may be of no use to visitors.
+func (p *Proxy) VariantWarning(ctx context.Context, key string, found cache.Lookup) string {
 	r, ok := httploader.RequestFor(ctx, p.loader, key)
 	if !ok {
 		return ""
 	}
-	own := flagsOf(&r)
+	if p.loader.OnAllHosts(key) {
+		return "the key has no host, but a route with pass-host caches each host separately; put the visitors' host before the path"
+	}
+	if warning := p.visitorWarning(&r); warning != "" {
+		return warning
+	}
+	entry, _ := httploader.EntryOf(found.Value, found.ContentType)
+	switch isNamed := httploader.NamedHeaders(ctx)["Accept-Language"] != nil; {
+	case isNamed && p.isHandler:
+		return "a fetch handler gets no Accept-Language from a command, so the entries for a route's loader-headers are not loaded"
+	case !isNamed && slices.Contains(httploader.SelectingHeaders(entry, &r), "Accept-Language"):
+		return "the response is only for requests with the same " + strings.Join(httploader.SelectingHeaders(entry, &r), ", ") +
+			"; to name the variant of a browser, add each that it sends with --header"
+	}
+	return ""
+}
+
+// visitorWarning returns a message if the visitors have another scheme, or other forwarding headers, than r.
+func (p *Proxy) visitorWarning(r *httploader.Request) string {
+	own := flagsOf(r)
 	switch flags, isKnown := p.passes.visitors.commonest(own); {
 	case flags != own:
 		return "most visitors of this instance get another variant; to name theirs, use " + cmp.Or(flags, "neither --https nor --header")

@@ -23,8 +23,8 @@ import (
 	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
-	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
