@@ -41,6 +41,8 @@ type Slot struct {
 	// Rank says which free slot to take: the lowest. That belongs to the shortest list, so that a response which
 	// varies by fewer headers than earlier ones is shared again.
 	Rank int
+	// IsLookupOnly reports that the request must not load its variant there.
+	IsLookupOnly bool
 }
 
 // IsIndex reports whether e stands for the variants of its URL.
@@ -89,7 +91,17 @@ func Slots(r *Request, index Entry) iter.Seq[Slot] {
 			for i, names := range slices.Backward(lists) {
 				number, rank := slotNumber(r.varyDigest(names), r.route.rules, attempt), attempt*maxLists+i
 				hasUnlisted := strings.Contains(names, negotiation) && r.unlisted() != nil
-				if hasUnlisted && !yield(r.slotAt(audience, MaxVariants+number, rank)) || !yield(r.slotAt(audience, number, rank)) {
+				if hasUnlisted && attempt == 0 { // SlotsOf cannot tell that from an entry
+					ofFirstVariant := r.slotAt(audience, number, rank)
+					ofFirstVariant.IsLookupOnly = true
+					if !yield(ofFirstVariant) {
+						return
+					}
+				}
+				if hasUnlisted { // such a header may be new in each request, and take every slot
+					number += MaxVariants
+				}
+				if !yield(r.slotAt(audience, number, rank)) {
 					return
 				}
 			}
@@ -144,9 +156,9 @@ func IsMovable(r *Request, e Entry) bool {
 	return e.Kind == httpvalue.Complete && isTrusted && isOfHandler == IsHandler(r.loader)
 }
 
-// Spares reports whether the load with this context must leave a value alone, because that is for other
-// requests. See cache.Options.Spares.
-func Spares(load context.Context, l *Loader, key, value, contentType string) bool {
+// IsForOthers reports whether the load with this context must leave a value alone, because that is for other
+// requests. See cache.Options.IsForOthers.
+func IsForOthers(load context.Context, l *Loader, key, value, contentType string) bool {
 	fill, err := l.fillOf(load, key)
 	if err != nil { // the key is a slot, and the reader has only examined it
 		return true
@@ -165,8 +177,8 @@ func listOf(e Entry) string {
 	return strings.Join(varyNames(e.Header(), slices.Contains(allNames(e), "Accept-Encoding"), true), ",")
 }
 
-// Lists reports whether index is an index, and knows the headers that select variant.
-func Lists(index, variant Entry) bool {
+// IndexCovers reports whether index is an index, and knows the headers that select variant.
+func IndexCovers(index, variant Entry) bool {
 	return IsIndex(index) && (variant.Kind != httpvalue.Complete || slices.Contains(appendLists(nil, index), listOf(variant)))
 }
 

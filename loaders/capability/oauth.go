@@ -144,6 +144,7 @@ func (o *OAuth) requester(f *Fetcher) func(context.Context) (*oauth2.Token, []er
 	}
 	client := &http.Client{Transport: tokenTransport{f}}
 	styles := []oauth2.AuthStyle{oauth2.AuthStyleInHeader, oauth2.AuthStyleInParams}
+	crashes := 0 // some servers answer 500 if the form lacks the credentials
 	return func(ctx context.Context) (_ *oauth2.Token, failures []error) {
 		for _, style := range styles {
 			config.AuthStyle = style
@@ -153,7 +154,12 @@ func (o *OAuth) requester(f *Fetcher) func(context.Context) (*oauth2.Token, []er
 				return token, nil
 			}
 			failures = append(failures, err)
-			if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && !mayNeedForm(refused) || ctx.Err() != nil {
+			refused, hasAnswer := errors.AsType[*oauth2.RetrieveError](err)
+			if hasAnswer && refused.Response.StatusCode == http.StatusInternalServerError {
+				crashes++
+			}
+			keepsCrashing := crashes > 1 && hasAnswer && refused.Response.StatusCode == http.StatusInternalServerError
+			if hasAnswer && !mayNeedForm(refused) && !keepsCrashing || ctx.Err() != nil {
 				break
 			}
 		}
@@ -176,8 +182,14 @@ func (t tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	header := req.Header.Clone()
 	header.Set("Accept", "application/json")
 	resp, err := t.f.Begin().Do(req.Context(), FetchRequest{Method: req.Method, URL: req.URL.String(), Header: header, Body: body, Redirect: Refuse})
-	if err != nil {
+	if errors.Is(err, errRedirect) {
+		return nil, errors.New("the token URL redirects; set token-url to the redirect's target")
+	} else if err != nil {
 		return nil, err
+	}
+	resp.Body = bytes.TrimPrefix(resp.Body, []byte("\ufeff"))
+	if contentType := resp.Header.Get("Content-Type"); resp.Status == http.StatusOK && bytes.HasPrefix(bytes.TrimSpace(resp.Body), []byte("<")) {
+		return nil, fmt.Errorf("the token URL answered 200 with a page of type %.100q instead of a token; check token-url", contentType)
 	}
 	delete(resp.Header, "Location") // the client must not follow what Do has not taken for a redirect
 	if json.Valid(resp.Body) {      // the library would refuse text/plain, and a fraction of a second
@@ -217,13 +229,17 @@ func (t *tokenSource) accept(token string, request uint64, isRepetition bool) {
 // replace is called after an origin has refused a request with a token. It reports whether there is another one.
 func (t *tokenSource) replace(ctx context.Context, rejected string, v verdict) bool {
 	t.mu.Lock()
-	maxFutile := futileForUnknown
-	if v.lacksScope || slices.Contains(t.refusing, v.request) {
+	isCurrent := t.token.value == rejected
+	var maxFutile int
+	switch {
+	case v.lacksScope || slices.Contains(t.refusing, v.request):
 		maxFutile = futileForRefusing
-	} else if t.accepting[v.request%maxAccepting] == v.request || t.tokenReloads != t.reloads.Load() {
+	case t.accepting[v.request%maxAccepting] == v.request || t.tokenReloads != t.reloads.Load():
 		maxFutile = futileForAccepting
+	default:
+		maxFutile = t.noteUnknownRefusal()
 	}
-	isCurrent, isAllowed := t.token.value == rejected, t.allows(maxFutile)
+	isAllowed := t.allows(maxFutile)
 	if isCurrent && isAllowed {
 		t.start(time.Now(), v.request)
 	}
@@ -232,7 +248,7 @@ func (t *tokenSource) replace(ctx context.Context, rejected string, v verdict) b
 		return true
 	}
 	if !isAllowed {
-		t.warnings.add(ctx, "the OAuth token of secret "+t.template.name+" is renewed less often, because the origin has refused new tokens too; "+
+		t.warnings.add(ctx, "the OAuth token of secret "+t.template.name+" is renewed less often, because the origin keeps refusing tokens; "+
 			"check that the client may make this request, and that the server does not revoke a token when it issues one to another instance or namespace")
 	}
 	token, err := t.await(ctx)

@@ -18,7 +18,8 @@ const (
 	futileForRefusing  = 3 // a request that has refused a new token before, or insufficient_scope
 	futileForReload    = 5
 	futileForUnknown   = 8
-	futileForAccepting = 10 // a request that was accepted before, or an unknown one after a reload
+	futileForStreak    = 12 // see noteUnknownRefusal
+	futileForAccepting = 14 // a request that was accepted before, or an unknown one after a reload
 	futileInterval     = 90 * time.Minute
 	// Renewals that help are limited to rejectionBurst in a row, and then one per rejectionInterval.
 	rejectionBurst    = 3
@@ -52,10 +53,26 @@ type renewalHistory struct {
 	futile, helpful time.Time  // when all renewals of each kind will have lapsed
 	lastCause       uint64     // of the last renewal, while that counts as futile
 	refusing        []uint64   // the causes of futile renewals, the oldest first
+	streak          int        // refusals of unknown requests since the last acceptance
+	harmlessStreak  int        // the longest that was no revocation, while only streaks renew the token
 }
 
 func (h *renewalHistory) allows(maxFutile int) bool {
 	return time.Until(h.futile) <= time.Duration(maxFutile-1)*futileInterval && time.Until(h.helpful) <= (rejectionBurst-1)*rejectionInterval
+}
+
+// noteUnknownRefusal returns the limit for a request that is not known to accept or refuse tokens. Many such requests
+// may refuse every token, but only after a revocation is there no acceptance between them for much longer than before.
+func (h *renewalHistory) noteUnknownRefusal() (maxFutile int) {
+	h.streak++
+	switch {
+	case h.allows(futileForUnknown):
+		h.harmlessStreak = 0
+	case h.streak > 2*h.harmlessStreak:
+		h.harmlessStreak = h.streak
+		return futileForStreak
+	}
+	return futileForUnknown
 }
 
 func (h *renewalHistory) countFutile(cause uint64) {
@@ -65,6 +82,10 @@ func (h *renewalHistory) countFutile(cause uint64) {
 }
 
 func (h *renewalHistory) noteAccepted(request uint64, isRepetition bool) {
+	if !isRepetition {
+		h.harmlessStreak = max(h.harmlessStreak, h.streak)
+	}
+	h.streak = 0
 	h.refusing = slices.DeleteFunc(h.refusing, func(cause uint64) bool { return cause == request })
 	if isRepetition && request == h.lastCause { // another request to the URL may differ in its headers
 		h.lastCause = causeExpiry

@@ -125,6 +125,20 @@ func TestRevokedTokenIsReplacedBesideManyRefusingURLs(t *testing.T) {
 	})
 }
 
+// In a cache, most requests are for keys that have not been loaded recently.
+func TestRevokedTokenIsReplacedForNewURLs(t *testing.T) {
+	inQuotaWorld(t, func(q *quotaWorld) {
+		repeatFor(3*time.Hour, func(n int) {
+			q.want(fmt.Sprint("/private/", n), http.StatusUnauthorized)
+			q.want(fmt.Sprint("/new/", n), http.StatusOK)
+		})
+		q.revoke()
+		q.read("/first")
+		q.read("/second")
+		q.want("/third", http.StatusOK)
+	})
+}
+
 func TestRevokedTokenIsReplacedAfterAnOutageOfTheTokenURL(t *testing.T) {
 	inQuotaWorld(t, func(q *quotaWorld) {
 		q.want("/", http.StatusOK)

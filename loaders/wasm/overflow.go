@@ -22,5 +22,5 @@ func (i *instance) stackOverflow(m *gate.Module) string {
 	case m.StackBottom > 0:
 		return "the stack has grown into the module's data; link with --stack-first and a larger -z stack-size=BYTES"
 	}
-	return "the module's stack of " + units.SizeText(int64(m.StackTop)) + " is full; link with a larger -z stack-size=BYTES"
+	return "the module's stack of " + units.SizeText(int64(m.StackTop)) + " is full; link with a larger -z stack-size=BYTES (Rust: RUSTFLAGS=-Clink-arg=-zstack-size=BYTES)"
 }

@@ -151,9 +151,9 @@ type Options struct {
 	// Suits says that the caller of Read, GetAll and AtHand checks whom each HTTP response is for. It reports whether
 	// one suits the other readers, which have only the key. If it is nil, reads get only responses for everybody.
 	Suits func(key, response string) bool
-	// Spares reports whether the load with this context must not replace a value, because that is for other
+	// IsForOthers reports whether the load with this context must not replace a value, because that is for other
 	// readers. The read then ends with an error that only the service's HTTP cache understands. May be nil.
-	Spares func(load context.Context, key, value, contentType string) bool
+	IsForOthers func(load context.Context, key, value, contentType string) bool
 	// CallerCountsReads leaves it to CountRead to count reads, for a caller that may read several keys
 	// for one answer, or may not use what it has read.
 	CallerCountsReads bool
@@ -225,7 +225,7 @@ type Cache struct {
 	forwards          func(load context.Context) bool                                 // may be nil
 	previewed         func(reader context.Context, preview any) bool                  // may be nil
 	suits             func(key, response string) bool                                 // may be nil
-	spares            func(load context.Context, key, value, contentType string) bool // may be nil
+	isForOthers       func(load context.Context, key, value, contentType string) bool // may be nil
 	unlimitedForwards bool
 	callerCountsReads bool
 	adoptsValues      bool
@@ -307,7 +307,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c := &Cache{rules: rules, policy: p, loader: o.Loader, observer: o.Observer, failed: o.Failed, caused: o.Caused}
 	c.reserve, c.maxLeaseBytes, c.loadFailed = o.Reserve, o.MaxLeaseBytes, o.LoadFailed
 	c.previewed = o.Previewed
-	c.suits, c.spares = o.Suits, o.Spares
+	c.suits, c.isForOthers = o.Suits, o.IsForOthers
 	c.warned = o.Warned
 	c.loaderIsCurrent = o.LoaderIsCurrent
 	c.adoptsValues = o.AdoptsValues

@@ -80,7 +80,7 @@ func (l *load) dependOn(ctx context.Context, key string) {
 	}
 	if input.IgnoresRenewals {
 		l.anchors = append(l.anchors, input)
-		ttl = Forever
+		ttl = maxAnchorTTL // with an expiry, Redis may evict the result
 	}
 	loaderCallOf(ctx).inputs.Add(ttl, input.ID != "", input)
 }

@@ -39,7 +39,7 @@ func (l *load) routeExpired(expired *l1.Reading) {
 	l.grace.unusable = !l.mayServe(&expired.Entry, expired.ExpiredFor)
 	l.grace.refused = l.grace.unusable || !l.acceptsExpired(Lookup{StaleFor: expired.ExpiredFor})
 	switch {
-	case l.examines:
+	case l.wantsExpired:
 		found := lookupOf(expired)
 		found.Source, found.Grace = FromStale, GraceRevalidating
 		l.finish(found, nil)

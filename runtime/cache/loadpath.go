@@ -305,7 +305,7 @@ func (c *Cache) readL1(ctx context.Context, loads []*load, room budget) {
 	default:
 		ask.Lease = first.source() != nil && !first.leaseDenied
 	}
-	if ask.Lease || first.examines {
+	if ask.Lease || first.wantsExpired {
 		ask.Grace = c.rules.MaxGrace()
 	}
 	replies := make([]l1.Outcome, 1)
@@ -344,7 +344,7 @@ func (l *load) route(reading l1.Reading, err error) {
 			l.declineRefresh(reading.Token)
 		}
 		l.readFailed(err)
-	case l.spare(kind, &reading):
+	case l.leaveToOthers(kind, &reading):
 	case l.mode == modeRefresh:
 		l.routeRefresh(kind, &reading)
 	case kind == l1.Hit && l.mode != modeReload:

@@ -117,7 +117,7 @@ func (c *Cache) peek(ctx context.Context, key string, w Want) Item {
 		return Item{Err: err}
 	}
 	c.tiers.Subscribe(ctx)
-	reads := []read{{Cache: c, key: key, mode: modePeek, examines: w.Expired, seat: flight.Seat{Leads: true}}}
+	reads := []read{{Cache: c, key: key, mode: modePeek, wantsExpired: w.Expired, seat: flight.Seat{Leads: true}}}
 	reads[0].syncErr = c.syncPrefixes(ctx, latest, loaderCallOf(ctx))
 	c.sendFastReads(ctx, reads)
 	var item Item

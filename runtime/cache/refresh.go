@@ -146,7 +146,7 @@ func (l *load) reportRefreshFailure() {
 	} else if l.noStore {
 		err = errNoStore
 	}
-	if err == nil || err == errPending || isSpared(err) || l.life.Err() != nil {
+	if err == nil || err == errPending || isLeftToOthers(err) || l.life.Err() != nil {
 		return
 	}
 	l.counts.refreshes.Failed.Add(1)

@@ -82,7 +82,7 @@ func (r *read) accepts(res result) bool {
 	if res.Err == errDeferred {
 		return r.batch // a single read does not wait for the turn of another caller's batch
 	}
-	if isSpared(res.Err) {
+	if isLeftToOthers(res.Err) {
 		return false // the value may be this caller's
 	}
 	if invalid, ok := errors.AsType[*InvalidError](res.Err); ok && invalid.What == "batch" {

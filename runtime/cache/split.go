@@ -20,22 +20,22 @@ func DependOn(load context.Context, key string) {
 	}
 }
 
-// spare finishes a load that would replace another reader's value, and reports whether it has. See Options.Spares.
-func (l *load) spare(kind l1.Kind, reading *l1.Reading) bool {
+// leaveToOthers finishes a load that would replace another reader's value, and reports whether it has. See Options.IsForOthers.
+func (l *load) leaveToOthers(kind l1.Kind, reading *l1.Reading) bool {
 	replaces := kind == l1.Expired && l.mode != modePeek || kind == l1.Hit && (l.mode == modeRefresh || l.mode == modeReload)
 	held := &reading.Entry
-	if !replaces || l.spares == nil || !l.spares(l.ctx, l.plainKey(l.ctx, l.key), held.Payload, held.ContentType) {
+	if !replaces || l.isForOthers == nil || !l.isForOthers(l.ctx, l.plainKey(l.ctx, l.key), held.Payload, held.ContentType) {
 		return false
 	}
 	if reading.Granted() {
 		l.declineRefresh(reading.Token)
 	}
-	l.finish(Lookup{}, &caller.Spared{Value: held.Payload, ContentType: held.ContentType})
+	l.finish(Lookup{}, &caller.ForOthersError{Value: held.Payload, ContentType: held.ContentType})
 	return true
 }
 
-func isSpared(err error) bool {
-	_, ok := err.(*caller.Spared) //nolint:errorlint // a wrapped one is the failure of a loader
+func isLeftToOthers(err error) bool {
+	_, ok := err.(*caller.ForOthersError) //nolint:errorlint // a wrapped one is the failure of a loader
 	return ok
 }
 

@@ -42,7 +42,7 @@ type read struct {
 	batch        bool // part of a GetAll
 	latest       bool // rejects L1 reads sent before the caller arrived
 	fresh        bool // rejects expired values
-	examines     bool // see Want.Expired
+	wantsExpired bool // see Want.Expired
 
 	tookPreview       bool // the caller needs no result any more
 	ownLoaderReplaced bool // the key is loaded by a loader that is no longer current

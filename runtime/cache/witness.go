@@ -143,7 +143,7 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	if call != nil && r.basis.replacedLoader { // also without tags (I40)
 		call.readReplaced.Store(true)
 	}
-	if call == nil || call.inputs == nil || item.Err == errDeferred || isSpared(item.Err) || r.policy.Type == policy.SetStore || r.refused {
+	if call == nil || call.inputs == nil || item.Err == errDeferred || isLeftToOthers(item.Err) || r.policy.Type == policy.SetStore || r.refused {
 		return
 	}
 	if !call.cache.tiers.Registry.Has(r.tiers.Self) {

@@ -75,7 +75,7 @@ var (
 	asyncGeneratorHelper = lazy.Regexp(`(?s)var __asyncGenerator\d* = \(.*?, it\d* = \{`)
 	// emptyAsyncGenerator matches `async function* () {}` where it is an argument, which is how libraries
 	// reach the prototypes.
-	emptyAsyncGenerator = lazy.Regexp(`\(\s*function ?\w*\(\) \{\s+return __asyncGenerator\d*\(this, null, function\* \(\) \{\s+\}\);\s+\}\s*\)`)
+	emptyAsyncGenerator = lazy.Regexp(`\(\s*(?:(?://.*|/\*(?s:.*?)\*/)\s*)*function ?\w*\(\) \{\s+return __asyncGenerator\d*\(this, null, function\* \(\) \{\s+\}\);\s+\}\s*\)`)
 )
 
 // addAsyncPrototypes keeps the numbers of all lines.

@@ -24,6 +24,6 @@ if ! has_libraries $target; then
 fi
 
 # --stack-first makes a stack overflow trap. Without it, the stack overwrites the module's data.
-# With -mbulk-memory, older compilers need -ftls-model for errno.
-clang --target=$target -mexec-model=reactor -O2 -mbulk-memory -ftls-model=local-exec -fno-exceptions \
+# Do not add -mbulk-memory: older compilers then refuse errno and other thread-local variables.
+clang --target=$target -mexec-model=reactor -O2 -fno-exceptions \
   ${WASI_SYSROOT:+"--sysroot=$WASI_SYSROOT"} -ffile-prefix-map="$PWD"=. -Wall -Wl,--stack-first -Wl,-z,stack-size=262144 -o loader.wasm "$@"

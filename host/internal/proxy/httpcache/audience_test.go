@@ -206,11 +206,13 @@ func TestUnlistedHeaderLeavesRoomForOtherVariants(t *testing.T) {
 		w.config.DefaultTTL = time.Hour
 		a := w.instance()
 		w.originSends(200, "page")
-		for i := range 2 * httploader.MaxVariants {
-			a.get("/p", "page", fmt.Sprint("X-Edge-Id: ", i))
+		a.get("/p", "page", "Accept-Language: en")
+		for i := range 6 * httploader.MaxVariants {
+			a.get("/p", "page", fmt.Sprint("X-Edge-Id: ", i/3))
 		}
 		a.get("/p", "page", "Accept-Language: de")
 		w.originSends(200, "not cached")
+		a.get("/p", "page", "Accept-Language: en")
 		a.get("/p", "page", "Accept-Language: de")
 	})
 }

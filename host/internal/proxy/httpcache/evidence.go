@@ -120,8 +120,8 @@ func (v *headerValues) add(names []string, h http.Header) (name string) {
 	return name
 }
 
-// noteVariant is called for a request that has found no variant in an index, and reports whether to store one. It is
-// not stored for a new value of an unlisted header that has had many, because that is likely a request's ID.
+// noteVariant is called for a request whose variant is not in memory, and reports whether to cache that. It is
+// not cached for a new value of an unlisted header that has had many, because that is likely a request's ID.
 func (x *exchange) noteVariant(index httploader.Entry) bool {
 	var unlisted []string
 	if httploader.HasGuessedLifetime(index) {

@@ -130,9 +130,9 @@ func (p *Proxy) find(ctx context.Context, r *httploader.Request, want cache.Want
 func (p *Proxy) readEntry(ctx context.Context, r *httploader.Request, want cache.Want, m *match) error {
 	m.verdict = httploader.Usable
 	err := p.read(ctx, r, want, m)
-	switch spared, isSpared := errors.AsType[*caller.Spared](err); {
-	case isSpared:
-		m.entry, _ = httploader.EntryOf(spared.Value, spared.ContentType)
+	switch held, isForOthers := errors.AsType[*caller.ForOthersError](err); {
+	case isForOthers:
+		m.entry, _ = httploader.EntryOf(held.Value, held.ContentType)
 		m.verdict = httploader.Mismatch
 	case err != nil && httploader.HasFailedForOther(r, err):
 		m.verdict = httploader.Mismatch

@@ -67,8 +67,8 @@ func Configure(o *cache.Options, l *httploader.Loader) {
 		entry, _ := httploader.EntryOf(response, httpvalue.ContentType)
 		return ok && r.Judge(entry) == httploader.Usable
 	}
-	o.Spares = func(load context.Context, key, value, contentType string) bool {
-		return httploader.Spares(load, l, key, value, contentType)
+	o.IsForOthers = func(load context.Context, key, value, contentType string) bool {
+		return httploader.IsForOthers(load, l, key, value, contentType)
 	}
 	o.Caused = func(background, reader context.Context) context.Context {
 		if caused != nil {

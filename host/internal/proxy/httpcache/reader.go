@@ -81,7 +81,7 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 		m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 		r, ok := p.loader.PlainRequest(m.Key)
 		switch {
-		case caller.IsOwnFailure(item.Err), errors.As(item.Err, new(*caller.Spared)), ok && httploader.HasFailedForOther(&r, item.Err):
+		case caller.IsOwnFailure(item.Err), errors.As(item.Err, new(*caller.ForOthersError)), ok && httploader.HasFailedForOther(&r, item.Err):
 		case item.Err != nil:
 			states[i] = itemFound
 		case !ok || r.Judge(m.entry) != httploader.Usable:

@@ -68,9 +68,13 @@ func (p *Proxy) findOwnInMemory(ctx context.Context, r *httploader.Request, m *m
 }
 
 // chooseSlot sets m to the slot that has the request's variant in Redis, or else to one where that can be loaded. It
-// examines all of them first, because a load into a free slot would hide the expired variant in a later one.
+// wantsExpired all of them first, because a load into a free slot would hide the expired variant in a later one.
 // If it reports false, m has the verdict.
 func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cache.Want, m *match, tried []string) bool {
+	if mayLoad := !want.Held && !m.readOnly; mayLoad && m.client != nil && !m.client.noteVariant(m.index) {
+		m.found, m.verdict = cache.Lookup{}, httploader.Mismatch
+		return false
+	}
 	var free, taken []httploader.Slot
 	for m.Slot = range httploader.Slots(r, m.index) {
 		if !p.isValidSlot(m.Slot) || slices.Contains(tried, m.Key) {
@@ -78,12 +82,14 @@ func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cach
 		}
 		err := p.read(ctx, r, examine, m)
 		switch {
-		case m.found.Kind != cache.Value:
-			free = append(free, m.Slot)
-		case m.judge(r) == httploader.Mismatch:
+		case m.found.Kind == cache.Value && m.judge(r) != httploader.Mismatch:
+			return true
+		case m.IsLookupOnly:
+			continue
+		case m.found.Kind == cache.Value:
 			taken = append(taken, m.Slot)
 		default:
-			return true
+			free = append(free, m.Slot)
 		}
 		if err != nil || m.readOnly { // a hit is too unlikely to be worth more round trips
 			break
@@ -96,8 +102,6 @@ func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cach
 		return false
 	case want.Held || m.readOnly:
 		m.verdict = httploader.Pass
-		return false
-	case m.client != nil && !m.client.noteVariant(m.index):
 		return false
 	case len(free) > 0:
 		m.Slot = slices.MinFunc(free, func(a, b httploader.Slot) int { return a.Rank - b.Rank })
@@ -128,7 +132,7 @@ func (p *Proxy) updateIndex(ctx context.Context, r *httploader.Request, m *match
 		return
 	}
 	variant, _ := httploader.EntryOf(m.found.Value, m.found.ContentType)
-	if httploader.Lists(m.index, variant) {
+	if httploader.IndexCovers(m.index, variant) {
 		return
 	}
 	ctx = context.WithoutCancel(ctx)
@@ -139,7 +143,7 @@ func (p *Proxy) updateIndex(ctx context.Context, r *httploader.Request, m *match
 		if isResponse {
 			moved = p.slotFor(ctx, r, held)
 		}
-		if isResponse && moved.Key == "" || httploader.Lists(held, variant) {
+		if isResponse && moved.Key == "" || httploader.IndexCovers(held, variant) {
 			return cache.Lookup{}, ""
 		}
 		return cache.Lookup{Value: httploader.NewIndex(r, held, m.index, variant), ContentType: httpvalue.ContentType}, moved.Key

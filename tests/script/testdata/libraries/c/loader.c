@@ -10,7 +10,7 @@
 _Static_assert(XXH_VERSION_NUMBER == 801, "the test pins xxHash 0.8.1");
 
 static const char *describe(const char *key) {
-  static char text[100];
+  static _Thread_local char text[100];
   errno = 0;
   long long number = strtoll(key, NULL, 10);
   snprintf(text, sizeof text, "%lld, out of range %d, hash %016llx", number, errno == ERANGE, (unsigned long long)XXH64(key, strlen(key), 0));
