@@ -41,6 +41,7 @@ func TestLogHasTheTokenURLsReason(t *testing.T) {
 		{`400 {"error": "invalid_scope", "error_description": "no such scope"}`, `answered 400 invalid_scope (no such scope)"`, 1},
 		{"429 slow down", `answered 429"`, 1},
 		{"502 down", `answered 502"`, 1},
+		{"200 <html>Sign in</html>", "answered 200 with a page of type", 2},
 		{wrongMethod, `token: the token URL answered 401 invalid_client (use Basic, not ***************)"`, 2},
 		{`403 {"error": "access_denied", "error_description": "no audience"}`, "answered 403 access_denied; with the credentials in the form, " +
 			"the token URL answered 401 invalid_client (no audience) (use Basic, not ***************)", 2},
@@ -66,10 +67,23 @@ func TestFormIsRememberedOnceItHasWorked(t *testing.T) {
 	})
 }
 
+func TestFormIsTriedAfterASecond500(t *testing.T) {
+	inOAuthWorld(t, nil, func(w *oauthWorld) {
+		w.answer, w.formAnswer = "500 client_id is null", `200 {"access_token": "token-3", "expires_in": 100}`
+		if _, err := w.get("/"); err == nil {
+			w.Error("the form was tried at once")
+		}
+		time.Sleep(minTokenBackoff)
+		w.burst("/", http.StatusOK)
+		w.wantRequests(3)
+	})
+}
+
 func TestLooseTokenResponsesAreAccepted(t *testing.T) {
 	for _, tt := range []struct{ contentType, body string }{
 		{"application/json", `{"access_token": "token-1", "expires_in": 100.0}`},
 		{"application/json", `{"expires_in" : "100.5" , "access_token": "token-1"}`},
+		{"application/json", "\ufeff" + `{"access_token": "token-1", "expires_in": 100}`},
 		{"text/plain", `{"access_token": "token-1", "expires_in": 100}`},
 		{"text/plain", `access_token=token-1&expires_in=100`},
 	} {

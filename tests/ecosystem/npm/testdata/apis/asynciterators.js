@@ -1,4 +1,7 @@
-const generatorPrototype = Object.getPrototypeOf(async function* () {}).prototype
+const generatorPrototype = Object.getPrototypeOf(
+  /* istanbul ignore next */
+  async function* () {},
+).prototype
 const iteratorPrototype = Object.getPrototypeOf(generatorPrototype)
 
 async function* numbers() { yield 1 }
