@@ -82,17 +82,13 @@ func Slots(r *Request, index Entry) iter.Seq[Slot] {
 			}
 			return
 		}
-		audience := r.audience
-		if audience == unkeyed { // its responses are shared or not stored
-			audience = anonymous
-		}
 		lists := appendLists(make([]string, 0, maxLists), index)
 		for attempt := range slotsPerList {
 			for i, names := range slices.Backward(lists) {
 				number, rank := slotNumber(r.varyDigest(names), r.route.rules, attempt), attempt*maxLists+i
 				hasUnlisted := strings.Contains(names, negotiation) && r.unlisted() != nil
 				if hasUnlisted && attempt == 0 { // SlotsOf cannot tell that from an entry
-					ofFirstVariant := r.slotAt(audience, number, rank)
+					ofFirstVariant := r.slotAt(r.audience, number, rank)
 					ofFirstVariant.IsLookupOnly = true
 					if !yield(ofFirstVariant) {
 						return
@@ -101,7 +97,7 @@ func Slots(r *Request, index Entry) iter.Seq[Slot] {
 				if hasUnlisted { // such a header may be new in each request, and take every slot
 					number += MaxVariants
 				}
-				if !yield(r.slotAt(audience, number, rank)) {
+				if !yield(r.slotAt(r.audience, number, rank)) {
 					return
 				}
 			}
@@ -128,6 +124,9 @@ func slotNumber(digest, rules string, attempt int) int {
 }
 
 func (r *Request) slotAt(audience string, number, rank int) Slot {
+	if audience == unkeyed { // its responses are shared or not stored
+		audience = anonymous
+	}
 	return Slot{Key: r.Key() + " " + audience + "#" + strconv.Itoa(number), Rank: rank}
 }
 
@@ -148,12 +147,12 @@ func VariantID(r *Request, index Entry) string {
 	return r.Key() + " " + r.audience + r.varyDigest(strings.Join(allNames(index), ","))
 }
 
-// IsMovable reports whether e is a response whose selector says which slots it can have. A value that a client
+// IsMovable reports whether e is a response or a marker whose selector says which slots it can have. A value that a client
 // has put is not, and neither is the entry of another kind of loader, or one that no request of r's route may use.
 func IsMovable(r *Request, e Entry) bool {
 	isOfHandler := e.Flags&httpvalue.FlagOfHandler != 0
 	isTrusted := e.Flags&flagIdentified != 0 && !r.distrustsAudience(e, e.selector())
-	return e.Kind == httpvalue.Complete && isTrusted && isOfHandler == IsHandler(r.loader)
+	return (e.Kind == httpvalue.Pass || e.Kind == httpvalue.Complete && isTrusted) && isOfHandler == IsHandler(r.loader)
 }
 
 // IsForOthers reports whether the load with this context must leave a value alone, because that is for other

@@ -57,8 +57,7 @@ var sharingCases = []producerCase{
 	{rule: "waiters do not get a personal response", route: "plain", holds: func(s *site) bool {
 		return !slices.ContainsFunc(personalHeaders, func(header string) bool { return distinct(s.together(sending(200, header)), 200, "") != 4 })
 	}},
-	{rule: "a public response is stored without its cookie", route: "plain",
-		except: map[producer]string{httpLoader: "the cookie is for the client, and the page may depend on it"},
+	{rule: "a public response is stored without a load balancer's cookie", route: "plain",
 		holds: func(s *site) bool {
 			const cookie = "Set-Cookie: AWSALB=1"
 			s.originIs(sending(200, "Cache-Control: public, max-age=600", cookie))

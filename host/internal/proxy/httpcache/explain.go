@@ -23,11 +23,8 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if err != nil {
 		return e, err
 	}
-	switch entry := entryIn(e); {
-	case r.IsAnonymous() && entry.IsMarkerForCredentials():
-		e = explainPast(e, u.explainSlot(ctx, &r, e))
-	case usesSlot(ctx, &r, entry):
-		e = u.explainSlot(ctx, &r, e).Explanation
+	if usesSlot(ctx, &r, entryIn(e)) {
+		e, _ = u.explainSlots(ctx, &r, e)
 	}
 	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.unlisted.explanation(unlistedMisses)
 	if warning := u.proxy.visitorWarning(&r); warning != "" {
@@ -42,35 +39,34 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 // usesSlot reports whether explain looks past the entry in the URL's key. Without headers, it describes
 // a URL's only variant, whomever that is for.
 func usesSlot(ctx context.Context, r *httploader.Request, e httploader.Entry) bool {
-	return httploader.IsIndex(e) || httploader.NamedHeaders(ctx) != nil && e.Flags != 0 && r.Judge(e) == httploader.Mismatch
+	isPastMarker := r.IsAnonymous() && e.IsMarkerForCredentials()
+	isOtherVariant := httploader.NamedHeaders(ctx) != nil && e.Flags != 0 && r.Judge(e) == httploader.Mismatch
+	return httploader.IsIndex(e) || isPastMarker || isOtherVariant
 }
 
-type explainedSlot struct {
-	explain.Explanation
-	key string
-}
-
-// explainSlot explains the slot that has the variant of r, or else a free one. If there
-// is neither, it returns ofURL.
-func (u URLs) explainSlot(ctx context.Context, r *httploader.Request, ofURL explain.Explanation) explainedSlot {
-	var free []explainedSlot
+// explainSlots explains the slot that has the variant of r, or else a free one, and returns its key. A marker for
+// requests with credentials stays visible.
+func (u URLs) explainSlots(ctx context.Context, r *httploader.Request, ofURL explain.Explanation) (own explain.Explanation, key string) {
+	own, key = explain.Explanation{L1: explain.Entry{State: explain.Nothing}}, r.Key()
+	own.Next = explain.Next{Where: "origin", Why: "the URL has no room for the variant of this request, unless that is repeated"}
+	marker := ofURL
 	for slot := range httploader.Slots(r, entryIn(ofURL)) {
 		e, err := u.Cache.Explain(caller.With(ctx, slot.Caller), slot.Key)
-		switch {
+		switch entry := entryIn(e); {
 		case err != nil: // its key is too long
-		case e.ResponseHead == "":
-			e.Why += "; the URL has other variants"
-			free = append(free, explainedSlot{e, slot.Key})
-		case r.Judge(entryIn(e)) != httploader.Mismatch:
-			return explainedSlot{e, slot.Key}
+		case e.ResponseHead == "" && key == r.Key():
+			own, key = e, slot.Key
+			own.Why += "; the URL has other variants"
+		case entry.IsMarkerForCredentials():
+			marker = e
+		case e.ResponseHead != "" && own.ResponseHead == "" && r.Judge(entry) != httploader.Mismatch:
+			own, key = e, slot.Key
 		}
 	}
-	if len(free) > 0 {
-		return free[0]
+	if r.IsAnonymous() && entryIn(marker).IsMarkerForCredentials() {
+		return explainPast(marker, own), key
 	}
-	ofURL.Next = explain.Next{Where: "origin", Why: "the URL has no room for the variant of this request, unless that is repeated"}
-	ofURL.L2, ofURL.L1 = nil, explain.Entry{State: explain.Nothing}
-	return explainedSlot{ofURL, r.Key()}
+	return own, key
 }
 
 // ExplainedKey returns the key of the entry that Explain describes.
@@ -80,7 +76,8 @@ func (u URLs) ExplainedKey(ctx context.Context, url string) string {
 		return url
 	}
 	if e, err := u.Cache.Explain(ctx, r.Key()); err == nil && usesSlot(ctx, &r, entryIn(e)) {
-		return u.explainSlot(ctx, &r, e).key
+		_, key := u.explainSlots(ctx, &r, e)
+		return key
 	}
 	return r.Key()
 }
@@ -117,8 +114,8 @@ func alternatives(names []string) string {
 }
 
 // explainPast takes the next read from the variant, which requests without credentials use instead of the marker.
-func explainPast(marker explain.Explanation, variant explainedSlot) explain.Explanation {
-	if entryIn(variant.Explanation).Reason() != httploader.Cacheable {
+func explainPast(marker, variant explain.Explanation) explain.Explanation {
+	if entryIn(variant).Reason() != httploader.Cacheable {
 		marker.ResponseHead = variant.ResponseHead
 	}
 	marker.Next = explain.Next{Where: variant.Where, Why: "a request without credentials skips the pass marker and uses a key of its own; " + variant.Why}

@@ -139,11 +139,9 @@ func (p *Proxy) updateIndex(ctx context.Context, r *httploader.Request, m *match
 	var moved httploader.Slot
 	cache.Split(ctx, p.cache, r.Key(), func(found cache.Lookup) (index cache.Lookup, moveTo string) {
 		held, _ := httploader.EntryOf(found.Value, found.ContentType)
-		isResponse := found.Kind == cache.Value && held.Kind == httpvalue.Complete
-		if isResponse {
-			moved = p.slotFor(ctx, r, held)
-		}
-		if isResponse && moved.Key == "" || httploader.IndexCovers(held, variant) {
+		moved = p.slotFor(ctx, r, held)
+		wouldLoseResponse := found.Kind == cache.Value && held.Kind == httpvalue.Complete && moved.Key == ""
+		if wouldLoseResponse || httploader.IndexCovers(held, variant) {
 			return cache.Lookup{}, ""
 		}
 		return cache.Lookup{Value: httploader.NewIndex(r, held, m.index, variant), ContentType: httpvalue.ContentType}, moved.Key
@@ -153,7 +151,7 @@ func (p *Proxy) updateIndex(ctx context.Context, r *httploader.Request, m *match
 	}
 }
 
-// slotFor returns the slot to which a response can move from the URL's key, or the zero Slot.
+// slotFor returns the slot to which an entry can move from the URL's key, or the zero Slot.
 func (p *Proxy) slotFor(ctx context.Context, r *httploader.Request, e httploader.Entry) httploader.Slot {
 	if !httploader.IsMovable(r, e) {
 		return httploader.Slot{}
