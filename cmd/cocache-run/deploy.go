@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,7 @@ type rolloutFlags struct {
 	Invalidate bool          `help:"Discard the values that earlier versions loaded."`
 	Try        []string      `sep:"none" placeholder:"KEY" help:"Load this key with the new code first, show the result beside the live code's, and change nothing if the load fails. Repeatable."`
 	DryRun     bool          `help:"Run the checks without changing anything."`
+	Message    string        `placeholder:"TEXT" help:"Record this line of up to 200 bytes with the version, such as a commit."`
 	Wait       time.Duration `default:"1m" help:"How long to wait for all instances to switch; 0 does not wait."`
 	regionFlags
 }
@@ -43,19 +45,28 @@ func (f rolloutFlags) query() url.Values {
 	if f.DryRun {
 		query.Set("dry-run", "true")
 	}
+	if f.Message != "" {
+		query.Set("message", f.Message)
+	}
 	return query
 }
 
 type deployCommand struct {
 	Namespace string `arg:"" help:"Namespace with loader.deployable."`
 	File      string `arg:"" help:"A .js, .ts, .jsx or .tsx loader, whose imports are bundled, or a .wasm module."`
-	Minify    bool   `help:"Minify a script."`
+	Minify    bool   `xor:"bundling" help:"Minify a script."`
+	NoBundle  bool   `xor:"bundling" help:"Upload a script without imports as it is, so that it keeps its digest."`
+	IfChanged bool   `help:"Change nothing if this code is live, and fail if a rollback has replaced it."`
 	rolloutFlags
 }
 
 // Run uploads the loader and follows its rollout.
 func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
 	artifact, err := orAbandon(ctx, func() (author.Artifact, error) {
+		if d.NoBundle && !strings.EqualFold(filepath.Ext(d.File), ".wasm") {
+			code, err := os.ReadFile(d.File)
+			return author.Artifact{ContentType: "text/javascript", Code: code}, err
+		}
 		artifact, err := author.ReadArtifact(d.File, d.Minify)
 		if err == nil {
 			artifact.Warnings = artifact.CodeWarnings(d.File)
@@ -66,7 +77,11 @@ func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		return err
 	}
 	_ = printWarnings(io, artifact.Warnings) // a closed stderr must not stop the deployment
-	return d.submit(ctx, io, api, d.Namespace, request{method: http.MethodPost, path: client.Namespace(d.Namespace) + "/deployments", query: d.query(),
+	query := d.query()
+	if d.IfChanged {
+		query.Set("if-changed", "true")
+	}
+	return d.submit(ctx, io, api, d.Namespace, request{method: http.MethodPost, path: client.Namespace(d.Namespace) + "/deployments", query: query,
 		header: contentType(artifact.ContentType), body: bytes.NewReader(artifact.Code)})
 }
 
@@ -120,7 +135,10 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 	if err := printWarnings(io, d.Warnings); err != nil {
 		return err
 	}
+	unchanged := d.Changed != nil && !*d.Changed
 	switch {
+	case unchanged:
+		progress("no changes: %s version %d already has this code (%s)", namespace, d.Version, d.code())
 	case f.DryRun:
 		progress("%s passed the checks; nothing was deployed", d.code())
 	case d.RollbackTo != nil:
@@ -133,7 +151,7 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 			return err
 		}
 	}
-	if d.RollbackTo != nil && !f.DryRun && !f.Invalidate { // printed last, and also if the rollout fails
+	if d.RollbackTo != nil && !unchanged && !f.DryRun && !f.Invalidate { // printed last, and also if the rollout fails
 		defer func() {
 			_, _ = fmt.Fprintf(io.err, "warning: values that the replaced code loaded remain cached until they expire. To discard them, run:\n  %s\n",
 				f.discardCommand(namespace, d.Version))

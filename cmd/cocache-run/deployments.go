@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
@@ -45,6 +46,9 @@ type deployment struct {
 	Invalidate bool            `json:"invalidate,omitempty"`
 	RollbackTo *uint64         `json:"rollbackTo,omitempty"`
 	Region     string          `json:"region,omitempty"`
+	Message    string          `json:"message,omitempty"`
+	Subject    string          `json:"subject,omitempty"`
+	Changed    *bool           `json:"changed,omitempty"`  // only in the response to an upload, and not from release 0.6.0
 	Warnings   []string        `json:"warnings,omitempty"` // only in the response to an upload
 	Trials     json.RawMessage `json:"trials,omitempty"`   // likewise
 }
@@ -66,6 +70,12 @@ func (d deployment) notes(live uint64) string {
 	}
 	if d.Invalidate {
 		notes = append(notes, "invalidated")
+	}
+	if d.Subject != "" && !strings.HasSuffix(d.Token, ":"+d.Subject) {
+		notes = append(notes, "subject "+d.Subject)
+	}
+	if d.Message != "" {
+		notes = append(notes, strconv.Quote(d.Message))
 	}
 	return strings.Join(notes, ", ")
 }

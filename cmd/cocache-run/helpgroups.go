@@ -53,6 +53,7 @@ var helpGroups = []struct {
 			"cocache-run rollback users",
 			"cocache-run rollback users 3 --invalidate",
 		}},
+		{"download", "Save a deployed version's code to a file", []string{"cocache-run download users 3 --output loader.wasm"}},
 	}},
 	{"Commands for tenant developers (use and debug a cache)", []commandHelp{
 		{"get", "Read a key through the cache", []string{

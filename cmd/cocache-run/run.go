@@ -43,6 +43,7 @@ type commands struct {
 	Deploy      deployCommand      `cmd:"" help:"Deploy a loader to every instance and show the progress of its rollout."`
 	Deployments deploymentsCommand `cmd:"" help:"Show a namespace's deployments and the version on each instance."`
 	Rollback    rollbackCommand    `cmd:"" help:"Deploy an earlier version of a loader again."`
+	Download    downloadCommand    `cmd:"" help:"Save the code of a deployed version to a file."`
 
 	Get        getCommand        `cmd:"" help:"Read a key through the cache and print its value."`
 	Put        putCommand        `cmd:"" help:"Store a value under a key."`

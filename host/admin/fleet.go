@@ -102,7 +102,8 @@ func (c *call) rollback(service fleetService) *problem.Problem {
 	if err != nil {
 		return problem.InvalidRequest("version must be the number of a deployment, or 0 for the configured loader")
 	}
-	req := deploy.Request{Namespace: c.space.Name, Token: c.client.Token().Principal(), Invalidate: c.flag("invalidate")}
+	req := deploy.NewRequest(c.space.Name, c.client.Token())
+	req.Invalidate = c.flag("invalidate")
 	live, err := service.Rollback(c.Request.Context(), req, version)
 	if err != nil {
 		return c.deploymentsProblem(err)

@@ -284,6 +284,8 @@ type Loader struct {
 	// OriginGranted lets the origin of an http loader have a private address without AllowNetworks.
 	// It is set for the operator's files only.
 	OriginGranted bool
+	// RequiresJWT is set if the tenant's plan has code-from: jwt.
+	RequiresJWT bool
 	// DatabaseConnections and OriginConnections are the limits of the tenant's plan, which all of the
 	// tenant's loaders share. They are 0 without a plan.
 	DatabaseConnections, OriginConnections int

@@ -249,6 +249,7 @@ func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
 		code.Isolation = s.Isolation
 	}
 	code.DatabaseConnections, code.OriginConnections = s.Limits.DatabaseConnections, s.Limits.OriginConnections
+	code.RequiresJWT = s.RequiresJWT()
 	// A join's script and an http loader do not take their limits from the plan's defaults.
 	code.Limits.Timeout = time.Duration(s.Bound(int64(code.Limits.Timeout), "loader", "limits", "timeout"))
 	if maximums := s.Maximums().Get("loader"); maximums != nil && ns.Join != nil {

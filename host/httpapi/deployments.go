@@ -7,7 +7,10 @@ import (
 	"mime"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
@@ -24,24 +27,55 @@ import (
 
 const (
 	// trialParameter names a key to load before a deployment goes live. It may be repeated.
-	trialParameter = "try"
-	maxTrialKeys   = 16
+	trialParameter  = "try"
+	maxTrialKeys    = 16
+	maxMessageBytes = 200
 )
 
 func deploymentOperations() map[string]operation {
 	return map[string]operation{
 		http.MethodGet: {name: "list-deployments", reads: true, params: []string{"regions"}, run: (*call).listDeployments,
 			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}},
-		http.MethodPost: {name: "deploy", params: []string{"invalidate", trialParameter, "dry-run"}, run: (*call).deploy,
+		http.MethodPost: {name: "deploy", params: []string{"if-changed", "message", "invalidate", trialParameter, "dry-run"}, run: (*call).deploy,
 			scopes: []tenant.Scope{tenant.Deploy}},
 	}
 }
 
 func rollbackOperations() map[string]operation {
 	return map[string]operation{
-		http.MethodPost: {name: "rollback", params: []string{"version", "invalidate", trialParameter, "dry-run"}, run: (*call).rollback,
+		http.MethodPost: {name: "rollback", params: []string{"version", "message", "invalidate", trialParameter, "dry-run"}, run: (*call).rollback,
 			scopes: []tenant.Scope{tenant.Deploy}},
 	}
+}
+
+var downloadOperation = operation{name: "download-code", reads: true, params: []string{"version"}, run: (*call).downloadCode,
+	scopes: []tenant.Scope{tenant.Deploy}}
+
+func (c *call) downloadCode() *problem.Problem {
+	if c.deployments == nil {
+		return c.deploymentProblem(deploy.ErrNotDeployable)
+	}
+	version, refused := c.versionParameter()
+	if refused != nil {
+		return refused
+	}
+	limit, err := c.deployments.MaxBytes(c.space.Name)
+	if err != nil {
+		return c.deploymentProblem(err)
+	}
+	if !c.Hold(int(limit)) { // the request is repeated when there is room
+		return nil
+	}
+	release, err := c.deployments.Code(c.Request.Context(), c.space.Name, version)
+	if err != nil {
+		return c.deploymentProblem(err)
+	}
+	contentType := "text/javascript"
+	if release.Engine == config.Wasm {
+		contentType = "application/wasm"
+	}
+	c.WriteBody(http.StatusOK, contentType, release.Code)
+	return nil
 }
 
 func (c *call) listDeployments() *problem.Problem {
@@ -76,6 +110,9 @@ func (c *call) deploy() *problem.Problem {
 	limit, err := c.deployments.MaxBytes(c.space.Name)
 	if err != nil {
 		return c.deploymentProblem(err)
+	}
+	if req.IfChanged, refused = c.booleanParameter("if-changed"); refused != nil {
+		return refused
 	}
 	engine, refused := artifactEngine(c.Request)
 	if refused != nil {
@@ -113,13 +150,9 @@ func (c *call) rollback() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	var version *uint64
-	if c.query.Has("version") {
-		n, err := strconv.ParseUint(c.query.Get("version"), 10, 64)
-		if err != nil {
-			return problem.InvalidRequest("version must be the number of a deployment, or 0 for the configured loader")
-		}
-		version = &n
+	version, refused := c.versionParameter()
+	if refused != nil {
+		return refused
 	}
 	if refused := c.noBody(); refused != nil {
 		return refused
@@ -129,10 +162,26 @@ func (c *call) rollback() *problem.Problem {
 	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results}, err)
 }
 
+// versionParameter returns nil if the query has none.
+func (c *call) versionParameter() (*uint64, *problem.Problem) {
+	if !c.query.Has("version") {
+		return nil, nil
+	}
+	n, err := strconv.ParseUint(c.query.Get("version"), 10, 64)
+	if err != nil {
+		return nil, problem.InvalidRequest("version must be the number of a deployment, or 0 for the configured loader")
+	}
+	return &n, nil
+}
+
 func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
-	req = deploy.Request{Namespace: c.space.Name, Token: c.client.Token().Principal(), Try: c.query[trialParameter]}
+	req = deploy.NewRequest(c.space.Name, c.client.Token())
+	req.Try, req.Message = c.query[trialParameter], c.query.Get("message")
 	if c.deployments == nil {
 		return req, c.deploymentProblem(deploy.ErrNotDeployable)
+	}
+	if len(req.Message) > maxMessageBytes || !utf8.ValidString(req.Message) || strings.ContainsFunc(req.Message, unicode.IsControl) {
+		return req, problem.InvalidRequest(fmt.Sprintf("the message must be one line of at most %d bytes of UTF-8, without control characters", maxMessageBytes))
 	}
 	if len(req.Try) > maxTrialKeys {
 		return req, problem.InvalidRequest(fmt.Sprintf("at most %d keys can be tried", maxTrialKeys))
@@ -177,7 +226,8 @@ type deploymentResponse struct {
 }
 
 func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *problem.Problem {
-	if err != nil {
+	changed := !errors.Is(err, deploy.ErrUnchanged)
+	if err != nil && changed {
 		refused := c.deploymentProblem(err)
 		if errors.As(err, new(*deploy.RejectedError)) && len(d.Trials) > 0 {
 			refused.Trials, _ = json.Marshal(d.Trials) // only texts and numbers
@@ -185,13 +235,20 @@ func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *pr
 		return refused
 	}
 	status := http.StatusCreated
-	if req.DryRun {
+	if req.DryRun || !changed {
 		status = http.StatusOK
 	}
+	if req.Invalidate && !changed {
+		d.Warnings = append(d.Warnings, "nothing was invalidated, because the code is unchanged")
+	}
+	answer := struct {
+		deploymentResponse
+		Changed bool `json:"changed"`
+	}{d, changed}
 	c.setHeader("Content-Type", "application/json")
 	c.setHeader("Cache-Control", "no-store")
 	c.head(status)
-	_, _ = c.Write(append(c.encodeReport(d), '\n')) // fails only if the client is gone
+	_, _ = c.Write(append(c.encodeReport(answer), '\n')) // fails only if the client is gone
 	return nil
 }
 
@@ -217,8 +274,10 @@ func (c *call) deploymentProblem(err error) *problem.Problem {
 		}
 	case errors.Is(err, deploy.ErrNotDeployable):
 		p.Code = "not-deployable"
-	case errors.Is(err, deploy.ErrNoVersion):
+	case errors.Is(err, deploy.ErrNoVersion), errors.Is(err, deploy.ErrNoCode):
 		p.Code = "version-unavailable"
+	case errors.Is(err, deploy.ErrRolledBack):
+		p.Code = "rolled-back"
 	case errors.Is(err, deploy.ErrConflict):
 		p.Code = "deployment-conflict"
 	default:

@@ -71,6 +71,7 @@ func table() map[target.Resource]map[string]operation {
 		target.RegionRecords: {http.MethodGet: regionRecordsOperation},
 		target.Deployments:   deploymentOperations(),
 		target.Rollback:      rollbackOperations(),
+		target.DeployedCode:  {http.MethodGet: downloadOperation},
 		target.Key: {
 			http.MethodGet: {name: "get", reads: true, params: variantParameters, does: rows{
 				condition.None:    {get, get, get, get, no, get},

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -31,7 +32,7 @@ func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, li
 		switch err := check(ctx, ns, limits, nil, nil); {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.Is(err, loader.ErrHostResources), errors.As(err, new(*fair.BusyError)):
+		case errors.Is(err, loader.ErrHostResources), errors.As(err, new(*fair.BusyError)), errors.As(err, new(*cache.OverloadedError)):
 			return err
 		case err != nil:
 			fault := ns.Code().At
@@ -82,6 +83,11 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 	}()
 	if s.neighbours != nil {
 		s.neighbours.among.Store(&among)
+	}
+	if len(keys) > 0 { // or paying for the compilation would take from their loads.timeout
+		if err := o.awaitShare(ctx, ns, limits); err != nil {
+			return err
+		}
 	}
 	return s.try(ctx, keys)
 }

@@ -52,6 +52,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 	defer o.reserveMemory(ctx, l, how).release() // for the compiler
 	cpu := cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu})
+	cpu.Excuse()
 	cpu.Close()
 	o.reportUsage(ns, cpu)
 	if !job.Wasm { // decoding a module here can take as much memory as compiling it did

@@ -235,6 +235,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	s.memory = o.reserveMemory(ctx, ns.Code(), how)
 	var err error
 	s.loader, err = loaders.Open(ctx, spec)
+	s.cpu.Excuse()
 	if err != nil {
 		s.memory.release()
 		s.cpu.Close()

@@ -52,6 +52,9 @@ type Token struct {
 	// Tenant is the tenant that the token belongs to, or empty for a token of the operator.
 	// A tenant's token reaches only the namespaces that it lists by name.
 	Tenant string
+	// IsJWT is set if a rule of auth.oidc has granted the rights. Subject is then the sub claim, if there is one.
+	IsJWT   bool
+	Subject string
 }
 
 // Principal returns the name of the token's holder for logs and histories: "NAME" for a token of

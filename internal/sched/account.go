@@ -1,6 +1,9 @@
 package sched
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // Account is one loader's CPU time. It is safe for concurrent use.
 type Account struct {
@@ -109,6 +112,26 @@ func (a *Account) charge(cpu time.Duration) {
 	if cpu > 0 {
 		a.total += cpu
 		a.tenant.charge(cpu)
+	}
+}
+
+// Excuse declares that the account's CPU time so far has prepared a loader. The tenant still pays for
+// it, but the time in which it does so counts toward the MaxWait of none of its tasks.
+func (a *Account) Excuse() {
+	cpu := a.CPUTime()
+	if cpu == 0 {
+		return
+	}
+	a.scheduler.mu.Lock()
+	defer a.scheduler.mu.Unlock()
+	t, now := a.tenant, time.Now()
+	t.advance(now)
+	delay := float64(decayTime) * math.Log(float64(cpu)/float64(tolerance)) // under rule 1
+	if t.share.Max > 0 {
+		delay = max(delay, t.debt/t.share.Max) // under rule 3
+	}
+	if until := now.Add(time.Duration(delay)); until.After(t.excusedUntil) {
+		t.excusedUntil = until
 	}
 }
 

@@ -70,7 +70,7 @@ func (t *Task) admit(ctx context.Context, requests []loader.Request) (time.Durat
 		t.load.task = t
 	}
 	if granted := t.request(short); granted != nil {
-		maxWait, errBusy := a.opts.MaxWait, a.opts.ErrBusy
+		maxWait, errBusy := a.opts.MaxWait+max(time.Until(a.tenant.excusedUntil), 0), a.opts.ErrBusy
 		if len(requests) == 1 && requests[0].MaxWait > 0 {
 			maxWait, errBusy = min(maxWait, requests[0].MaxWait), loader.ErrNotStarted
 		}

@@ -36,6 +36,8 @@ type tenant struct {
 	debt        float64       // nanoseconds of CPU time, repaid at the rate of the cap
 	typicalCost time.Duration // moving average of a task's CPU time
 	unaveraged  time.Duration // charged since the last task ended
+
+	excusedUntil time.Time // a task's MaxWait begins no earlier; see Account.Excuse
 }
 
 // advance applies the time that has passed. It does so at most once per millisecond.

@@ -206,8 +206,11 @@ sections:
       version-unavailable:
         status: [409]
         meaning: >-
-          The version has left the history, or its code was lost. For a rollback without `version`, there is no
+          The version has left the history, or its code was lost. The configured loader cannot be downloaded. For a rollback without `version`, there is no
           earlier code, or that code was rolled back.
+      rolled-back:
+        status: [409]
+        meaning: A deployment with `if-changed` has code that a rollback replaced. Correct the code, or deploy it without `if-changed`.
       deployment-conflict:
         status: [409]
         meaning: Other deployments kept overtaking this one, or a newer release wrote the record.

@@ -20,7 +20,7 @@ declare namespace Api {
   }
   interface Deployment {
     version: number, time?: string, token?: string, rollbackTo?: number, error?: string
-    engine?: string, sha256?: string, bytes?: number, invalidate?: boolean
+    engine?: string, sha256?: string, bytes?: number, invalidate?: boolean, message?: string, subject?: string
   }
   interface Namespace {
     name: string, type: string, engine?: string, traffic: Traffic, deployment?: Deployment

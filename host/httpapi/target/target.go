@@ -51,6 +51,7 @@ const (
 	Prefix                           // prefixes/{p}; the prefix is in Target.Key
 	BatchInvalidatePrefixes          // batch/invalidate-prefixes
 	RegionRecords                    // /v1/region/records
+	DeployedCode                     // deployments/code
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
@@ -69,6 +70,7 @@ var inNamespace = map[[4]string]Resource{
 	{"logs"}:                         Logs,
 	{"deployments"}:                  Deployments,
 	{"deployments", "rollback"}:      Rollback,
+	{"deployments", "code"}:          DeployedCode,
 	{"keys", "*"}:                    Key,
 	{"keys", "*", "evict"}:           Evict,
 	{"keys", "*", "purge"}:           Purge,

@@ -104,14 +104,20 @@ operations:
     description: |
       The body is one script without imports, or a Wasm module. It is compiled and started, and the keys in `try` are loaded, before it goes
       live. A failure returns 422 `invalid-artifact` and changes nothing. `trials` has the results of `try`, also in a 422. Requires `loader.deployable`.
+      With `if-changed`, the live code returns 200 with `changed: false`, and code that a rollback has replaced returns 409 `rolled-back`.
     body: { text/javascript: {}, application/wasm: {} }
     responses: &deployed
-      "200": { description: A dry run passed; its version is 0, content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
+      "200": { description: "A dry run passed, and its version is 0; or nothing changed, and this is the live version", content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
       "201": { description: "The new live version, once this instance has switched or failed to", content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
   rollback:
     summary: Deploy the code of an earlier version again
     description: Creates a new version. Without `version`, it restores the latest code that differs from the live one, but returns 409 `version-unavailable` if a rollback has replaced that code. Cached values remain unless `invalidate` is true.
     responses: *deployed
+  download-code:
+    summary: Get the code of a version
+    description: Without `version`, it returns the live code. The configured loader and a version that has left the history return 409 `version-unavailable`.
+    responses:
+      "200": { description: The script or module as it was uploaded, content: { text/javascript: {}, application/wasm: {} } }
   list-deployments:
     summary: Get the deployment history and the version on each instance
     description: |
@@ -397,6 +403,8 @@ parameters:
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }
   repair: { in: query, description: Invalidate the stale entries, schema: { type: boolean, default: false } }
   dry-run: { in: query, description: Run the checks without changing anything, schema: { type: boolean, default: false } }
+  if-changed: { in: query, description: "Change nothing if the code is live, and refuse it if a rollback has replaced it", schema: { type: boolean, default: false } }
+  message: { in: query, description: "One line of at most 200 bytes to record with the version, such as a commit", schema: { type: string, maxLength: 200 } }
   regions: { in: query, description: Also ask the other regions whether they run the live version, schema: { type: boolean, default: false } }
   view: { in: query, description: What to read, schema: { enum: [tenants, deployments, artifact, status, tenant, deployment, usage] } }
   digests: { in: query, description: The digests of the buckets that the caller has, schema: { type: string } }
@@ -404,7 +412,7 @@ parameters:
   link: { in: query, description: The ID that the regions share for the tenant, schema: { type: string } }
   sha256: { in: query, description: The checksum of deployed code, schema: { type: string } }
   try: { in: query, description: Keys that the code must load without an error, schema: { type: array, maxItems: 16, items: { type: string } } }
-  version: { in: query, description: The version to restore; 0 is the loader in the configuration, schema: { type: integer, minimum: 0 } }
+  version: { in: query, description: The version of the code; 0 is the loader in the configuration, schema: { type: integer, minimum: 0 } }
   If-Match: { in: header, description: Entity tags that the current value may have; * matches any value, schema: { type: string } }
   If-None-Match: { in: header, description: "On a read, entity tags that the client has cached, or * for any value. On a write, * requires that the key does not exist", schema: { type: string } }
   Cocache-Version: { in: header, description: The version of the value in the source system, schema: { $ref: "#/components/schemas/Version" } }
@@ -423,7 +431,7 @@ problem:
     - 403 forbidden, cross-origin
     - 404 key-not-found, member-not-found, namespace-not-found, not-found
     - 405 method-not-allowed; 408 request-timeout; 415 unsupported-media-type; 421 misdirected-host
-    - 409 not-deployable, not-home-region, version-unavailable, deployment-conflict, wrong-type, version-not-newer, fill-refused, verify-in-progress; 412 precondition-failed; 428 version-required
+    - 409 not-deployable, not-home-region, version-unavailable, deployment-conflict, rolled-back, wrong-type, version-not-newer, fill-refused, verify-in-progress; 412 precondition-failed; 428 version-required
     - 413 value-too-large, set-too-large, batch-too-large, artifact-too-large
     - 422 invalid-artifact
     - 429 rate-limited
@@ -648,6 +656,9 @@ components:
         invalidate: { type: boolean }
         rollbackTo: { type: integer, description: The version whose code this one restored }
         region: { type: string, description: The home region in which it was made }
+        message: { type: string }
+        subject: { type: string, description: The sub claim of the JWT that deployed it }
+        changed: { type: boolean, description: False if if-changed found the code live; only in the response to an upload or a rollback }
         warnings: { type: array, items: { type: string }, description: Advice from the checks; only in the response to an upload }
         trials: { $ref: "#/components/schemas/Trials" }
     Trials:

@@ -30,8 +30,12 @@ func (m *Manager) LiveAt(ctx context.Context, namespace string, t time.Time) *At
 }
 
 func (r record) liveAt(t time.Time) *Attribution {
-	for _, d := range r.History {
-		if !d.Time.After(t) {
+	for i, d := range r.History {
+		switch {
+		case d.Time.After(t):
+		case i > 0 && r.History[i-1].Version > d.Version+1: // it may be one of the dropped repetitions
+			return nil
+		default:
 			return &Attribution{Version: d.Version, Time: d.Time, Live: r.live().Version}
 		}
 	}

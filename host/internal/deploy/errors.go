@@ -13,7 +13,11 @@ import (
 var (
 	ErrNotDeployable = errors.New("the namespace does not accept deployments; its operator must set loader.deployable: true")
 	ErrNoVersion     = errors.New("cannot roll back")
+	ErrNoCode        = errors.New("there is no code to download")
 	ErrConflict      = errors.New("the deployment record cannot be updated")
+	ErrRolledBack    = errors.New("this code was rolled back")
+	// ErrUnchanged is no failure. It accompanies the live version, which already has the code of a request with IfChanged.
+	ErrUnchanged = errors.New("the code is already live")
 )
 
 // RejectedError is an artifact that failed to compile, to start or to load a trial key.

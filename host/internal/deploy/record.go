@@ -24,6 +24,9 @@ type Deployment struct {
 	Invalidate bool          `json:"invalidate,omitempty"`
 	RollbackTo *uint64       `json:"rollbackTo,omitempty"`
 	Region     string        `json:"region,omitempty"` // the home region in which it was made, if there was one
+	// Release 0.6.0 drops these when it writes the record, so no decision may depend on them.
+	Message string `json:"message,omitempty"`
+	Subject string `json:"subject,omitempty"` // the sub claim, if the token was a JWT
 }
 
 // record is the deployment history of a namespace. The zero record has no deployments.
@@ -59,8 +62,44 @@ func (r record) with(d Deployment, maxHistory int) record {
 		r.Generation = max(r.Generation+1, now)
 	}
 	r.Former, r.Source, r.Dispute = nil, Source{}, Dispute{}
-	r.History = slices.Concat([]Deployment{d}, r.History[:min(len(r.History), maxHistory-1)])
+	r.History = shortened(slices.Concat([]Deployment{d}, r.History), maxHistory)
 	return r
+}
+
+// shortened reduces a history to limit versions. It first drops those with the same code on both
+// sides, oldest first. The ends of such a series stay, because they tell how one code replaced
+// another. It never drops the code before the live one, so a limit of 2 can leave 3 versions.
+func shortened(history []Deployment, limit int) []Deployment {
+	for i := len(history) - 2; i > 0 && len(history) > limit; i-- {
+		if sum := history[i].SHA256; history[i-1].SHA256 == sum && history[i+1].SHA256 == sum {
+			history = slices.Delete(history, i, i+1)
+		}
+	}
+	previous := slices.IndexFunc(history, func(d Deployment) bool { return d.SHA256 != history[0].SHA256 })
+	return history[:min(len(history), max(limit, previous+1))]
+}
+
+// includes reports whether d is in a history, or is a repetition that shortened has dropped from it.
+func includes(history []Deployment, d Deployment) bool {
+	i := slices.IndexFunc(history, func(kept Deployment) bool { return kept.Version <= d.Version })
+	if i <= 0 || history[i].Version == d.Version {
+		return i >= 0 && history[i].Is(d)
+	}
+	newer, older := history[i-1], history[i]
+	return older.SHA256 == d.SHA256 && !d.Time.Before(older.Time) && !d.Time.After(newer.Time)
+}
+
+// checkChange returns ErrUnchanged if the code is live, and ErrRolledBack if a rollback ended its last use.
+func (r record) checkChange(sum string) error {
+	switch i := slices.IndexFunc(r.History, func(d Deployment) bool { return d.SHA256 == sum }); {
+	case i == 0:
+		return ErrUnchanged
+	case i > 0 && r.History[i-1].RollbackTo != nil:
+		rollback := r.History[i-1]
+		return fmt.Errorf("%w: it was version %d, which the rollback in version %d replaced at %s; deploy corrected code, or omit if-changed to restore it",
+			ErrRolledBack, r.History[i].Version, rollback.Version, rollback.Time.Format(time.RFC3339))
+	}
+	return nil
 }
 
 // trimmed drops the oldest versions until the artifacts fit in maxBytes. It always keeps the live

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -28,7 +30,11 @@ const (
 // Request is what deployments and rollbacks have in common.
 type Request struct {
 	Namespace  string
-	Token      string   // the name of the caller's token, for the history and the log
+	Token      string // the name of the caller's token, for the history and the log
+	Subject    string // of the caller's JWT, for the history
+	Credential Credential
+	Message    string
+	IfChanged  bool     // only for Deploy; see ErrUnchanged and ErrRolledBack
 	Try        []string // keys that must load before the code goes live
 	Invalidate bool
 	DryRun     bool // stop after the checks
@@ -59,13 +65,31 @@ func (m *Manager) MaxBytes(namespace string) (int64, error) {
 // Deploy checks an artifact and makes it the live version. When it returns, this instance has
 // normally switched to it. The result of a dry run has version 0.
 func (m *Manager) Deploy(ctx context.Context, req Request, engine config.Engine, code []byte) (Deployment, error) {
-	return m.submit(ctx, req, func(context.Context, *Follower) (Release, error) {
-		return Release{Deployment: Deployment{Engine: engine, SHA256: files.Sum(code), Bytes: len(code)}, Code: code}, nil
+	if err := m.checkPlan(ctx, req, TenantJWT); err != nil {
+		return Deployment{}, err
+	}
+	return m.submit(ctx, req, func(ctx context.Context, f *Follower) (Release, error) {
+		release := Release{Deployment: Deployment{Engine: engine, SHA256: files.Sum(code), Bytes: len(code)}, Code: code}
+		if !req.IfChanged {
+			return release, nil
+		}
+		if _, err := f.readForUpdate(ctx); err != nil { // this instance may be behind
+			return Release{}, err
+		}
+		known := f.known()
+		err := known.checkChange(release.SHA256) // saves the compilation; commit decides again
+		if errors.Is(err, ErrUnchanged) {
+			release.Deployment = known.live()
+		}
+		return release, err
 	})
 }
 
 // Rollback deploys the code of an earlier version again. A nil version selects the previous code.
 func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (Deployment, error) {
+	if err := m.checkPlan(ctx, req, TenantJWT, OperatorToken); err != nil {
+		return Deployment{}, err
+	}
 	return m.submit(ctx, req, func(ctx context.Context, f *Follower) (Release, error) {
 		if _, err := f.readForUpdate(ctx); err != nil {
 			return Release{}, err
@@ -80,6 +104,30 @@ func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (D
 		}
 		return Release{Deployment: Deployment{Engine: old.Engine, SHA256: old.SHA256, Bytes: old.Bytes, RollbackTo: &old.Version}, Code: code}, err
 	})
+}
+
+// Code returns a version with its code. A nil version selects the live one.
+func (m *Manager) Code(ctx context.Context, namespace string, version *uint64) (Release, error) {
+	f, err := m.follower(namespace)
+	if err != nil {
+		return Release{}, err
+	}
+	if err := f.refresh(ctx); errors.As(err, new(*l1.Error)) { // otherwise the known record is the latest authentic one
+		return Release{}, &UnavailableError{err}
+	}
+	r := f.known()
+	if version == nil {
+		version = new(r.live().Version)
+	}
+	i := slices.IndexFunc(r.History, func(d Deployment) bool { return d.Version == *version && d.SHA256 != "" })
+	if i < 0 {
+		return Release{}, fmt.Errorf("%w: version %d is the configured loader, or is not in the history", ErrNoCode, *version)
+	}
+	code, err := f.artifact(ctx, r.History[i])
+	if errors.Is(err, errNoArtifact) {
+		err = fmt.Errorf("%w: version %d: %w", ErrNoCode, *version, err)
+	}
+	return Release{Deployment: r.History[i], Code: code}, err
 }
 
 // Status reads the history and the instances' reports.
@@ -120,10 +168,15 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 	d, err := f.submit(ctx, req, candidate)
 	log := f.log.With("token", req.Token)
 	switch {
-	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion):
+	case errors.Is(err, ErrUnchanged):
+		m.counters.attempt(outcomeChecked)
+		if !req.DryRun { // the request that deployed the code may have ended without an answer
+			f.awaitSpread(ctx, d, false)
+		}
+	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion), errors.Is(err, ErrRolledBack):
 		m.counters.attempt(outcomeRejected)
 		log.Info("deployment rejected", "error", loader.Clean(err.Error()))
-	case errors.As(err, new(*fair.BusyError)):
+	case errors.As(err, new(*fair.BusyError)), errors.As(err, new(*cache.OverloadedError)):
 		m.counters.attempt(outcomeLimited)
 	case err != nil:
 		m.counters.attempt(outcomeFailed)
@@ -149,48 +202,49 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	}
 	release, err := candidate(ctx, f)
 	if err != nil {
-		return Deployment{}, err
+		return release.Deployment, err
 	}
 	switch err := f.runtime.Check(dryrun.With(ctx, req.DryRun), release, req.Try); {
 	case ctx.Err() != nil:
 		return Deployment{}, context.Cause(ctx)
 	case errors.Is(err, loader.ErrHostResources):
 		return Deployment{}, &UnavailableError{err}
-	case errors.Is(err, ErrNotDeployable), errors.As(err, new(*fair.BusyError)):
+	case errors.Is(err, ErrNotDeployable), errors.As(err, new(*fair.BusyError)), errors.As(err, new(*cache.OverloadedError)):
 		return Deployment{}, err
 	case err != nil:
 		return Deployment{}, &RejectedError{err}
 	}
 	release.Token, release.Invalidate, release.Time = req.Token, req.Invalidate, time.Now().UTC().Truncate(time.Millisecond)
-	release.Region = f.m.region.Load().Home
+	release.Region, release.Message, release.Subject = f.m.region.Load().Home, req.Message, req.Subject
 	if req.DryRun {
 		return release.Deployment, nil
 	}
-	r, err := f.commit(context.WithoutCancel(ctx), release)
+	r, err := f.commit(context.WithoutCancel(ctx), release, req.IfChanged)
 	if err != nil {
-		return Deployment{}, err
+		return r.live(), err
 	}
 	if release.Invalidate {
 		f.m.logInvalidation(ctx, f.name, r.live())
 	}
-	f.awaitSpread(ctx, r)
+	f.awaitSpread(ctx, r.live(), release.Invalidate)
 	return r.live(), nil
 }
 
-// awaitSpread waits until an invalidation would come after the deployment that has made r (I40).
-func (f *Follower) awaitSpread(ctx context.Context, r record) {
+// awaitSpread waits until an invalidation would come after the deployment of live (I40).
+// With sweep, it also removes the entries of earlier generations.
+func (f *Follower) awaitSpread(ctx context.Context, live Deployment, sweep bool) {
 	settings := f.settings.Load()
 	// Otherwise there are no values of earlier code, or its generation makes them misses.
-	replaces := (r.live().Version > 1 || settings.hasConfigured) && !r.live().Invalidate
+	replaces := (live.Version > 1 || settings.hasConfigured) && !live.Invalidate
 	var spread sync.WaitGroup
 	spread.Go(func() { f.awaitActivation(ctx) })
 	if awaitCopies := f.m.awaitCopies.Load(); replaces && awaitCopies != nil {
-		(*awaitCopies)(ctx, f.name, r.live())
+		(*awaitCopies)(ctx, f.name, live)
 	}
 	if replaces && (settings.shared || f.m.region.Load().Home != "") {
 		wait.Sleep(ctx, records.MaxLag)
 	}
-	if r.live().Invalidate && settings.shared {
+	if sweep && settings.shared {
 		f.m.sweepHidden(f.name)
 	}
 	spread.Wait()
@@ -206,7 +260,7 @@ func (f *Follower) awaitActivation(ctx context.Context) {
 }
 
 // commit stores the artifact and then appends its deployment to the record.
-func (f *Follower) commit(ctx context.Context, release Release) (record, error) {
+func (f *Follower) commit(ctx context.Context, release Release, ifChanged bool) (record, error) {
 	if release.Code != nil {
 		if err := f.store.upload(ctx, release.SHA256, release.Code); err != nil {
 			return record{}, &UnavailableError{err}
@@ -223,6 +277,9 @@ func (f *Follower) commit(ctx context.Context, release Release) (record, error) 
 			return record{}, err
 		}
 		settings, old := f.settings.Load(), f.known()
+		if err := old.checkChange(release.SHA256); ifChanged && err != nil {
+			return old, err
+		}
 		next := old.with(release.Deployment, settings.MaxHistory).trimmed(settings.historyBytes)
 		next.Revision = max(next.Revision, f.m.firstRevision(f.name)) // this instance's clock may be behind
 		swapped, err := f.store.swapRecord(ctx, stored.text, settings.disk.signer.encode(next))

@@ -204,11 +204,15 @@ func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
 		return nil, err
 	}
 	token.Name = fmt.Sprintf("%s:%.*s", p.Name, maxNameRunes, printable(cmp.Or(append(all.values(p.NameClaim), id.Subject)...)))
+	token.IsJWT, token.Subject = true, fmt.Sprintf("%.*s", maxSubjectRunes, printable(id.Subject))
 	if token.Expires = time.Now().Add(recheckAfter); id.Expiry.Before(token.Expires) {
 		token.Expires = id.Expiry
 	}
 	return &grant{token: token}, nil
 }
+
+// maxSubjectRunes is the limit that OpenID Connect sets for the sub claim.
+const maxSubjectRunes = 255
 
 // printable keeps a client's text from forging lines in logs, terminals and RESP replies.
 func printable(text string) string {

@@ -94,6 +94,12 @@ func (s Screen) Namespace(n *document.Node, known field.Section) *document.Node 
 	if at := n.Get("loader", "js", "isolation"); s.Strict && at != nil && at.Text != s.Isolation {
 		s.Reader.Fail(at, "must be %s under plan %s", s.Isolation, s.Name)
 	}
+	if at := n.Get("loader", "js", "inline"); s.Strict && at != nil && s.RequiresJWT() {
+		s.Reader.FailKey(at, "plan %s accepts no inline script (code-from: jwt); set deployable: true, and deploy the code with a JWT", s.Name)
+	}
+	if at := n.Get("on", "js", "inline"); s.Strict && at != nil && s.RequiresJWT() {
+		s.Reader.FailKey(at, "plan %s accepts no inline script (code-from: jwt); use on.pointer", s.Name)
+	}
 	s.checkTemplates(n.Get("loader", "sql"), "key", "tags")
 	s.checkTemplates(n.Get("invalidate-on"), "key", "tag", "prefix")
 	return s.filter(n, namespaceFields, field.Nested(known))

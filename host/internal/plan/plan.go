@@ -38,6 +38,7 @@ type Plan struct {
 	origins, databases, hosts []string // may contain placeholder
 	rowSecurityTables         []string
 	purge                     bool
+	codeFrom                  string
 	defaults, maximums        *document.Node // as the operator wrote them, after substitution; may be nil
 }
 
@@ -58,7 +59,7 @@ const MinOriginSecret = 6
 
 // New returns an empty plan.
 func New(name string) *Plan {
-	return &Plan{Name: name, Isolation: "shared", Limits: Limits{Namespaces: 16, Routes: 64, Rules: 128, Tokens: 32, Secrets: 32,
+	return &Plan{Name: name, Isolation: "shared", codeFrom: "any", Limits: Limits{Namespaces: 16, Routes: 64, Rules: 128, Tokens: 32, Secrets: 32,
 		ChangesPerMinute: 120, AdminRequestsPerSecond: 50, Connections: 4096, DatabaseConnections: 16, OriginConnections: 1024}}
 }
 
@@ -110,6 +111,7 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 	limits := &p.Limits
 	return field.Section{
 		{Name: "isolation", Doc: "whether scripts share sandboxed workers with other tenants", Value: field.OneOf(&p.Isolation, "shared", "process")},
+		{Name: "code-from", Doc: "jwt accepts code only from JWTs whose rule names the tenant, and refuses inline scripts", Value: field.OneOf(&p.codeFrom, "any", "jwt")},
 		{Name: "defaults", Doc: "defaults for the tenants' namespaces; the top-level defaults do not apply to them",
 			Value: subtree(&p.defaults, namespaceFields, checkDefaults)},
 		{Name: "max", Doc: "maximums of the numbers, sizes and durations in the tenants' namespaces",
@@ -203,6 +205,9 @@ func checkDefaults(r *field.Reader, n *document.Node) {
 		r.FailKey(at, "not allowed in a plan, because a tenant's loaders read only the tenant's own namespaces")
 	}
 }
+
+// RequiresJWT reports whether the tenants' code must come from the JWT rules that name them.
+func (p *Plan) RequiresJWT() bool { return p.codeFrom == "jwt" }
 
 // Databases returns the databases that the plan grants to every tenant.
 func (p *Plan) Databases() []string {

@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/config/access"
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
+	clientaccess "github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
@@ -97,7 +98,7 @@ func (m *Manager) RevokeToken(ctx context.Context, c Caller, name, token string)
 	return refused
 }
 
-// PutSecret stores a secret. If structured is set, body is a SecretRequest as JSON or YAML.
+// PutSecret stores a secret, unless it already has the value. If structured is set, body is a SecretRequest as JSON or YAML.
 // Otherwise it is the value, of which one final line break is dropped.
 func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, body []byte, structured bool) *problem.Problem {
 	if _, refused := m.config(); refused != nil {
@@ -130,14 +131,25 @@ func (m *Manager) PutSecret(ctx context.Context, c Caller, name, secret string, 
 	if refused := m.trySecret(ctx, name, secret, value); refused != nil {
 		return refused
 	}
-	_, refused := m.apply(ctx, change{action: "put-secret", tenant: name, subject: secret, caller: c, edit: editExisting(func(r *catalog.Record) *problem.Problem {
+	unchanged := false
+	r, refused := m.apply(ctx, change{action: "put-secret", tenant: name, subject: secret, caller: c, edit: func(_ catalog.Turn, r *catalog.Record) (bool, *problem.Problem) {
+		if r.ID == "" {
+			return false, clientaccess.NoTenant()
+		}
+		stored, _ := m.catalog.Secrets(*r) // a value that cannot be decrypted is replaced
+		if unchanged = stored[secret] == value; unchanged {
+			return false, nil
+		}
 		p, refused := m.planOf(*r)
 		if _, exists := r.Secrets[secret]; refused == nil && !exists && len(r.Secrets) >= p.Limits.Secrets {
 			refused = limitExceeded(p, "secrets", p.Limits.Secrets)
 		}
 		m.catalog.SetSecret(r, secret, value)
-		return refused
-	})})
+		return true, refused
+	}})
+	if refused == nil && unchanged && time.Since(catalog.TimeOf(r.Secrets[secret].Updated)) < retryWindow {
+		m.awaitSpread(ctx, m.catalog.Config(), name) // the request that stored it may have ended without an answer
+	}
 	return refused
 }
 

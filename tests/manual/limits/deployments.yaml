@@ -14,15 +14,20 @@ limits:
     field: deploy.max-history
     constant: host/config.maxDeployHistory
     scope: namespace
-    beyond: Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`. Fewer versions are kept if their code exceeds half of the storage quota, or an eighth of the embedded store.
+    beyond: Repetitions of the same code leave first, and the code before the live one never does. Older code is deleted from Redis and disk. A rollback to it gets 409 `version-unavailable`. Fewer versions are kept if their code exceeds half of the storage quota, or an eighth of the embedded store.
   - name: Time to compile an upload, or a Wasm module that the configuration names
     field: deploy.compile-timeout
     scope: request
-    beyond: 422 `invalid-artifact`. A configured module gets at least a minute. Then the reload fails, or the start exits with code 1.
+    beyond: 422 `invalid-artifact`, or 503 `deployments-unavailable` if the compiler mostly waited for a CPU. A configured module gets at least a minute. Then the reload fails, or the start exits with code 1.
   - name: Memory to compile an upload, on Linux
     field: deploy.compile-memory
     scope: request
     beyond: 422 `invalid-artifact`
+  - name: Message of a version
+    constant: host/httpapi.maxMessageBytes
+    unit: bytes
+    scope: request
+    beyond: 400 `invalid-request`
   - name: Keys to try
     constant: host/httpapi.maxTrialKeys
     scope: request

@@ -48,9 +48,10 @@ export const historyCard = (namespace, mayRollBack) => card({ id: "deployments",
         version > 0 && idle > 0 && ` ${plural(idle, "instance")} will load it on first use.`,
         behind.map((i) => h("span", { class: "line error" }, `${instanceName(i)} runs version ${i.version}`, i.error && `: ${i.error}`))),
       deployments.length > 0 && table("Deployment history", [
-        { title: "Version", cell: (d) => [String(d.version), " ", muted([rollbackText(d), d.invalidate && "invalidated the cache"].filter(Boolean).join(", "))] },
+        { title: "Version", cell: (d) => [String(d.version), " ", muted([rollbackText(d), d.invalidate && "invalidated the cache"].filter(Boolean).join(", ")),
+          d.message && h("span", { class: "line" }, d.message)] },
         { title: "Deployed", cell: (d) => ago(d.time) },
-        { title: "By", class: "secondary", cell: (d) => d.token ?? UNKNOWN },
+        { title: "By", class: "secondary", cell: (d) => h("span", { title: d.subject }, d.token ?? UNKNOWN) },
         { title: "Code", class: "secondary", cell: (d) => (d.sha256 ? [h("code", {}, d.sha256.slice(0, 12)), muted(` ${d.engine}, ${bytes(d.bytes)}`)] : "configured loader") },
         { title: "State", class: "number", cell: (d) => (d.version === version ? badge("good", "Live")
           : mayRollBack && button("Roll back…", () => rollBack(namespace, d.version), { "aria-label": `Roll back to version ${d.version}` })) },

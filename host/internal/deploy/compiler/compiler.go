@@ -73,6 +73,17 @@ type verdict struct {
 	Message string
 }
 
+// wasStarved reports whether a compiler that timed out mostly waited for a CPU, so that the timeout says
+// nothing about the code.
+func wasStarved(timeout time.Duration, state *os.ProcessState) bool {
+	const ordinaryDelay = 5 * time.Second // the start of a process can take most of a short timeout
+	if state == nil {
+		return false
+	}
+	cpu := state.UserTime() + state.SystemTime()
+	return timeout-cpu > max(cpu, ordinaryDelay)
+}
+
 // Compile runs a job in a process started with the command line worker. An error that wraps
 // loader.ErrHostResources is the host's failure. Any other, except that of ctx, is the code's:
 // a *LimitError, a *guest.SyntaxError or a plain message.
@@ -82,7 +93,8 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timer := time.AfterFunc(limits.Timeout, func() { cancel(&LimitError{"deploy.compile-timeout", limits.Timeout.String()}) })
+	timedOut := &LimitError{"deploy.compile-timeout", limits.Timeout.String()}
+	timer := time.AfterFunc(limits.Timeout, func() { cancel(timedOut) })
 	defer timer.Stop()
 	outOfMemory := &LimitError{"deploy.compile-memory", units.SizeText(limits.Memory)}
 
@@ -117,6 +129,8 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 
 	var v verdict
 	switch {
+	case errors.Is(context.Cause(ctx), timedOut) && wasStarved(limits.Timeout, cmd.ProcessState):
+		return fmt.Errorf("the compiler had a CPU for less than half of deploy.compile-timeout: %w", loader.ErrHostResources)
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case err != nil && child.OutOfMemory(stderr.String()):
