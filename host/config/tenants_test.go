@@ -26,6 +26,22 @@ func readUnder(t *testing.T, planText, definition string, strict bool) (*Config,
 	return own, r.Err()
 }
 
+func TestPlanThatRequiresJWTsRefusesNewInlineScripts(t *testing.T) {
+	t.Parallel()
+	for _, definition := range []string{
+		`namespaces: {a: {loader: {js: {inline: x}}}}`,
+		`namespaces: {a: {loader: {deployable: true, js: {inline: x}}}}`,
+		`namespaces: {a: {loader: {deployable: true}}, b: {type: join, left: a, right: a, on: {js: {inline: x}}}}`,
+	} {
+		if _, err := readUnder(t, "{code-from: jwt}", definition, true); err == nil || !strings.Contains(err.Error(), "code-from: jwt") {
+			t.Errorf("%s: %v", definition, err)
+		}
+		if _, err := readUnder(t, "{code-from: jwt}", definition, false); err != nil {
+			t.Errorf("once it is stored, %s: %v", definition, err)
+		}
+	}
+}
+
 func TestEmptyPlanIsSafe(t *testing.T) {
 	t.Parallel()
 	own, err := readUnder(t, "{}", `namespaces: {a: {loader: {deployable: true}}, b: {type: join, left: a, right: a, on: {js: {inline: x}}}}`, true)

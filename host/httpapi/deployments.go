@@ -229,7 +229,7 @@ func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *pr
 	changed := !errors.Is(err, deploy.ErrUnchanged)
 	if err != nil && changed {
 		refused := c.deploymentProblem(err)
-		if errors.As(err, new(*deploy.RejectedError)) && len(d.Trials) > 0 {
+		if len(d.Trials) > 0 && errors.As(err, new(*deploy.CheckError)) {
 			refused.Trials, _ = json.Marshal(d.Trials) // only texts and numbers
 		}
 		return refused

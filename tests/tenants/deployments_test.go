@@ -15,6 +15,7 @@ var deploymentRequests = []attack{
 	{"deploy with a wrong type", "shop.deployer", "POST /v1/namespaces/{app}/deployments\nContent-Type: text/plain\n\n1", unseen},
 	{"roll back", "shop.deployer", "POST /v1/namespaces/{app}/deployments/rollback?invalidate=true", unseen},
 	{"try a key", "shop.deployer", "POST /v1/namespaces/{app}/deployments/rollback?dry-run=true&try=door", unseen},
+	{"download", "shop.deployer", "GET /v1/namespaces/{app}/deployments/code", unseen},
 	{"list as an observer", "shop.observer", "GET /v1/namespaces/{app}/deployments", unseen},
 	{"list without a token", "", "GET /v1/namespaces/{app}/deployments", nobody},
 	{"deploy without a token", "", "POST /v1/namespaces/{app}" + upload + "1", nobody},
@@ -23,6 +24,7 @@ var deploymentRequests = []attack{
 	{"roll back with every other scope", "operator", "POST /v1/namespaces/{app}/deployments/rollback", forbidden},
 
 	{"a reader lists", "shop.reader", "GET /v1/namespaces/shop/deployments", forbidden},
+	{"an observer downloads", "shop.observer", "GET /v1/namespaces/shop/deployments/code", forbidden},
 	{"a writer deploys", "shop.writer", "POST /v1/namespaces/shop" + upload + "1", forbidden},
 	{"an observer rolls back", "shop.observer", "POST /v1/namespaces/shop/deployments/rollback", forbidden},
 	{"a deployer reads", "shop.deployer", "GET /v1/namespaces/shop.code/keys/a", forbidden},

@@ -198,10 +198,10 @@ func (f *realFleet) namespace(t *testing.T) {
 	p.shows("#invalidations", "key a/../é token operator", "key "+markup)
 	p.isReadable()
 
-	send(t, f.b.HTTP, "POST /v1/namespaces/shop/deployments", "export const load = () => 2", "Content-Type: text/javascript")
+	send(t, f.b.HTTP, "POST /v1/namespaces/shop/deployments?message=%3Cb%3Efix%3C/b%3E", "export const load = () => 2", "Content-Type: text/javascript")
 	p.activate("Roll back")
 	p.activate("Roll back")
-	p.shows("#deployments", "Version 3 runs on 2 of 2 instances.", "rollback to 1")
+	p.shows("#deployments", "Version 3 runs on 2 of 2 instances.", "rollback to 1", "<b>fix</b>")
 	p.activate("Clear memory")
 	p.activate("Clear memory")
 	p.shows(".notices", "shop: memory cleared")

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // Errors of a Manager's requests. After any of them the live version is unchanged.
@@ -25,6 +28,15 @@ type RejectedError struct{ Err error }
 
 func (e *RejectedError) Error() string { return e.Err.Error() }
 func (e *RejectedError) Unwrap() error { return e.Err }
+
+// isBusy reports whether a check failed in a way that is no verdict on the code. That includes a request
+// to retry, which is how a loader passes on the overload of a namespace that it reads.
+func isBusy(err error) bool {
+	if failure, ok := errors.AsType[*loader.Error](err); ok {
+		return failure.Kind == loader.Retry
+	}
+	return errors.As(err, new(*fair.BusyError)) || errors.As(err, new(*cache.OverloadedError))
+}
 
 // CheckError adds the position or the limit at fault to an error of [Runtime.Check]. Only the engines
 // know their errors, and the APIs do not import them.

@@ -89,7 +89,8 @@ type instance struct {
 	release Release // guarded by mu
 	// before is called with each script that the manager sends, and can delay or fail it.
 	before atomic.Pointer[func(*l1.RecordScript) error]
-	broken atomic.Bool // activations fail
+	broken atomic.Bool                  // activations fail
+	check  atomic.Pointer[func() error] // gives the verdict on all code but "invalid"
 }
 
 func (f fleet) start(changes ...func(*config.Config)) *instance {
@@ -143,6 +144,9 @@ func (i *instance) Eval(ctx context.Context, s *l1.RecordScript, key string, arg
 func (i *instance) Check(_ context.Context, r Release, _ []string) error {
 	if string(r.Code) == "invalid" {
 		return errors.New("syntax error")
+	}
+	if check := i.check.Load(); check != nil {
+		return (*check)()
 	}
 	return nil
 }

@@ -12,10 +12,8 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
-	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/wait"
-	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -176,7 +174,7 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 	case errors.As(err, new(*RejectedError)), errors.Is(err, ErrNoVersion), errors.Is(err, ErrRolledBack):
 		m.counters.attempt(outcomeRejected)
 		log.Info("deployment rejected", "error", loader.Clean(err.Error()))
-	case errors.As(err, new(*fair.BusyError)), errors.As(err, new(*cache.OverloadedError)):
+	case isBusy(err):
 		m.counters.attempt(outcomeLimited)
 	case err != nil:
 		m.counters.attempt(outcomeFailed)
@@ -209,7 +207,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 		return Deployment{}, context.Cause(ctx)
 	case errors.Is(err, loader.ErrHostResources):
 		return Deployment{}, &UnavailableError{err}
-	case errors.Is(err, ErrNotDeployable), errors.As(err, new(*fair.BusyError)), errors.As(err, new(*cache.OverloadedError)):
+	case errors.Is(err, ErrNotDeployable), isBusy(err):
 		return Deployment{}, err
 	case err != nil:
 		return Deployment{}, &RejectedError{err}

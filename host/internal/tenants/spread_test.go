@@ -120,6 +120,20 @@ func TestRepeatedChangeWaitsLikeTheFirst(t *testing.T) {
 	})
 }
 
+func TestRepeatedSecretWaitsButChangesNothing(t *testing.T) {
+	inFleet(t, func(f *fleet) {
+		a := f.start()
+		a.put("shop", oneCache)
+		go a.putSecret("shop", "the same value")
+		time.Sleep(time.Millisecond)
+		began, before := time.Now(), a.Find("shop").Record().Revision
+		a.putSecret("shop", "the same value")
+		if after := a.Find("shop").Record().Revision; after != before || time.Since(began) < records.MaxLag {
+			f.Errorf("the second request ended after %v, with revision %d in place of %d", time.Since(began), after, before)
+		}
+	})
+}
+
 func TestInstanceThatCannotStartALoaderIsNotCurrent(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a, b := f.start(), f.start()

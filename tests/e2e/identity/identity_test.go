@@ -35,13 +35,14 @@ func TestIdentity(t *testing.T) {
 	}
 	binary := servicetest.Build(t)
 	for name, test := range map[string]func(*testing.T, *service){
-		"a CI job deploys":                 ciJobDeploys,
-		"a JWT belongs to a tenant":        tenantJWT,
-		"a person logs in":                 personLogsIn,
-		"open connections lose rights":     connectionsLoseRights,
-		"an unreachable issuer is its own": unreachableIssuer,
-		"the tenants are not known":        unknownTenants,
-		"keys outlive a reload":            keysOutliveReload,
+		"a CI job deploys":                   ciJobDeploys,
+		"a JWT belongs to a tenant":          tenantJWT,
+		"a plan accepts code only from JWTs": planRequiresJWT,
+		"a person logs in":                   personLogsIn,
+		"open connections lose rights":       connectionsLoseRights,
+		"an unreachable issuer is its own":   unreachableIssuer,
+		"the tenants are not known":          unknownTenants,
+		"keys outlive a reload":              keysOutliveReload,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -155,6 +156,39 @@ func tenantJWT(t *testing.T, s *service) {
 	if reply := send("EXISTS", "products:7"); !strings.HasPrefix(reply, "-NOAUTH") {
 		t.Errorf("after the deletion, the open connection got %q", reply)
 	}
+}
+
+func planRequiresJWT(t *testing.T, s *service) {
+	const (
+		shop       = "/admin/v1/tenants/shop"
+		definition = `{"plan": %q, "namespaces": {"products": {"loader": {"deployable": true}}}}`
+		history    = "/v1/namespaces/products/deployments"
+	)
+	s.Must(t, "PUT "+shop, fmt.Sprintf(definition, "basic"))
+	job := s.jobToken(t, "teams/shop", mainBranch, nil)
+	response := s.As(job).Do(t, "POST "+shop+"/tokens", `{"name": "laptop", "scopes": ["admin", "deploy"]}`)
+	issued := servicetest.Decode[struct{ Token string }](t, response.Body).Token
+	servicetest.WriteFile(t, s.Dir, "first.js", `export const load = () => 1`)
+	servicetest.WriteFile(t, s.Dir, "second.js", `export const load = () => 2`)
+	s.As(issued).Run(t, "deploy", "products", "first.js")
+
+	s.Must(t, "PUT "+shop, fmt.Sprintf(definition, "release"))
+	for token, namespace := range map[string]string{
+		issued: "products", "on-call": "shop/products", s.jobToken(t, "platform/tools", mainBranch, nil): "shop/products",
+	} {
+		for _, flag := range []string{"--if-changed", "--dry-run"} {
+			if _, out, err := s.As(token).Exec("", "deploy", namespace, "second.js", flag); err == nil || !strings.Contains(out, "code-from: jwt") {
+				t.Errorf("deploy %s %s: %v: %s", namespace, flag, err, out)
+			}
+		}
+	}
+	s.As(job).Run(t, "deploy", "products", "second.js")
+	s.want(t, issued, "GET "+history, "", http.StatusOK, `"subject":"repo:teams/shop:ref:refs/heads/main"`)
+
+	s.want(t, issued, "POST "+history+"/rollback", "", http.StatusForbidden, "code-from: jwt")
+	s.want(t, issued, "POST /admin/v1/namespaces/products/rollback?version=1", "", http.StatusForbidden, "code-from: jwt")
+	s.As("on-call").Run(t, "rollback", "shop/products")
+	s.want(t, job, "POST "+history+"/rollback?version=2", "", http.StatusCreated, `"version":4`)
 }
 
 // personLogsIn gets an ID token through the authorization code flow.

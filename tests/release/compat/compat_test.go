@@ -95,6 +95,8 @@ func testRelease(t *testing.T, release released.Release, current string, current
 			"saved invalidations": testSavedInvalidations, "revocations": testRevocations, "handler hosts": testHandlerHosts,
 			"generation": testGeneration, "configurations": testConfigurations,
 		})
+		parallel(t, "repeated deployments", func(t *testing.T) { testRepeatedDeployments(t, old, current) })
+		parallel(t, "repeated deployments in regions", func(t *testing.T) { testRepeatedDeploymentsInRegions(t, old, current) })
 		parallel(t, "crashed member", func(t *testing.T) { testCrashedMember(t, old, current) })
 	}
 	for name, list := range surfaces {

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -74,6 +75,28 @@ func testHomeRegion(t *testing.T, homeBinary, followerBinary string) {
 	shop.remove(home)
 	follower.await(shop.notFound())
 	us.awaitRemoved(copied, follower)
+}
+
+// testRepeatedDeploymentsInRegions has a release follow a history that has messages and has lost repetitions.
+func testRepeatedDeploymentsInRegions(t *testing.T, oldBinary, currentBinary string) {
+	eu, us := newLinkedRegions(t)
+	home, follower := eu.start(currentBinary, t.TempDir()), us.start(oldBinary, t.TempDir())
+	shop := eu.createTenant(home, "shop")
+	repeated := shop.deploy("code-2")
+	repeated.request += "?message=repeated"
+	for range 11 { // more than deploy.max-history
+		home.expect(repeated)
+	}
+	list := get("products/deployments", `"version":12`).with(shop.owner)
+	follower.await(list)
+	awaitFollower(home, shop)
+	got, want := decode[history](t, follower.expect(list)), decode[history](t, home.expect(list))
+	if len(got.Deployments) != 10 || !slices.Equal(got.Deployments, want.Deployments) {
+		t.Errorf("the follower has the history %+v, want %+v", got.Deployments, want.Deployments)
+	}
+	home.expect(get("products/deployments", `"message":"repeated"`).with(shop.owner),
+		exchange{"POST products/deployments/rollback", "", shop.owner, http.StatusCreated, `"rollbackTo":1`})
+	shop.awaitLoad(follower, "code-1 secret-1")
 }
 
 // testCopiedTenants gives one build what another has stored in a home region and in its follower.

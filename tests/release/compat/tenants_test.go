@@ -104,6 +104,27 @@ func testDeployments(t *testing.T, writerBinary, readerBinary string) {
 	})
 }
 
+// testRepeatedDeployments has a release continue a history that has messages and has lost repetitions.
+func testRepeatedDeployments(t *testing.T, oldBinary, currentBinary string) {
+	server := redistest.Start(t)
+	old, current := startTenants(t, oldBinary, server, t.TempDir()), startTenants(t, currentBinary, server, t.TempDir())
+	old.expect(deploy("", "one"))
+	for range 11 { // more than deploy.max-history
+		current.expect(deploy("?message=repeated", "two"))
+	}
+	if got, want := old.history().Deployments, current.history().Deployments; len(got) != 10 || !slices.Equal(got, want) {
+		t.Errorf("the release has the history %+v, want %+v", got, want)
+	}
+	old.expect(exchange{"POST deployed/deployments/rollback", "", "", http.StatusCreated, `"rollbackTo":1`})
+	unchanged, rolledBack := deploy("?if-changed=true", "one"), deploy("?if-changed=true", "two")
+	unchanged.status, unchanged.contains = http.StatusOK, `"changed":false`
+	rolledBack.status, rolledBack.contains = http.StatusConflict, `"rolled-back"`
+	current.expect(unchanged, rolledBack, get("deployed/deployments/code", "one"))
+	if got, want := current.history(), old.history(); got.Version != 13 || !slices.Equal(got.Deployments, want.Deployments) {
+		t.Errorf("history = %+v, want the release's %+v", got, want)
+	}
+}
+
 var (
 	quarterOfQuota = `"` + strings.Repeat("x", 16<<10) + `"`
 	overQuota      = exchange{"PUT metered/keys/fourth", quarterOfQuota, "", http.StatusInsufficientStorage, `"storage-quota-exceeded"`}

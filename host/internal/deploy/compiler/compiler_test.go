@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"testing"
@@ -59,6 +60,16 @@ func TestLimits(t *testing.T) {
 		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 4*uint64(len(job.Code)) {
 			t.Errorf("the parent allocated %d bytes for a module of %d", allocated, len(job.Code))
 		}
+	}
+}
+
+func TestTimeoutWithoutCPUTimeIsNotTheCodesFault(t *testing.T) {
+	idle := exec.CommandContext(t.Context(), "true")
+	if err := idle.Run(); err != nil {
+		t.Fatal(err)
+	}
+	if !wasStarved(2*time.Minute, idle.ProcessState) || wasStarved(time.Second, idle.ProcessState) {
+		t.Error("want only the long timeout to be the host's fault")
 	}
 }
 

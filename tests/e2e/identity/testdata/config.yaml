@@ -3,10 +3,11 @@ listen: { http: { address: "${HTTP}" }, resp: { address: "${RESP}" }, admin: { a
 redis: { mode: embedded, command-timeout: 20s }
 shutdown: { delay: 0s }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: state }
-tenants: { plans: { basic: {} } }
+tenants: { plans: { basic: {}, release: { code-from: jwt } } }
 auth:
   tokens:
     operator: { sha256: $digest(operator), scopes: [admin] }
+    on-call: { sha256: $digest(on-call), namespaces: ["*"], scopes: [deploy] }
   oidc:
     ci:
       issuer: ${ISSUER}
@@ -18,6 +19,9 @@ auth:
         - claims: { repository: "acme/{name}", ref: refs/heads/main, event_name: push }
           namespaces: ["{name}"]
           scopes: [deploy, read]
+        - claims: { repository: platform/tools }
+          namespaces: ["*"]
+          scopes: [deploy]
     people:
       issuer: ${ISSUER}
       audience: ${CLIENT_ID}
