@@ -32,10 +32,7 @@ func (d downloadCommand) Run(ctx context.Context, io *streams, api *apiClient) e
 	if err := os.WriteFile(d.Output, code, 0o666); err != nil {
 		return fmt.Errorf("save the code: %w", err)
 	}
-	saved := struct {
-		ContentType string `json:"contentType"`
-		SHA256      string `json:"sha256"`
-		Bytes       int    `json:"bytes"`
-	}{response.Header.Get("Content-Type"), files.Sum(code), len(code)}
-	return api.show(io, saved, escapeControls(fmt.Sprintf("saved %s (%s, %d bytes, sha256 %s)", d.Output, saved.ContentType, saved.Bytes, saved.SHA256)))
+	mediaType, sum := response.Header.Get("Content-Type"), files.Sum(code)
+	return api.show(io, map[string]any{"contentType": mediaType, "sha256": sum, "bytes": len(code)},
+		escapeControls(fmt.Sprintf("saved %s (%s, %d bytes, sha256 %s)", d.Output, mediaType, len(code), sum)))
 }

@@ -45,9 +45,6 @@ type Dispute struct {
 // Live returns the current deployment, which has version 0 if there is none.
 func (c Copy) Live() Deployment { return record{History: c.History}.live() }
 
-// Includes reports whether the history descends from a deployment, as far as it reaches back.
-func (c Copy) Includes(d Deployment) bool { return includes(c.History, d) }
-
 func (r record) asCopy() Copy {
 	c := Copy{Source: r.Source, History: r.History, Dispute: r.Dispute}
 	if c.Source == (Source{}) {
@@ -61,7 +58,7 @@ func (r record) asCopy() Copy {
 func (r record) following(c Copy) record {
 	old := r.asCopy()
 	next := record{Revision: max(r.Revision+1, c.Source.Revision), Generation: r.Generation, History: c.History, Source: c.Source, Dispute: c.Dispute}
-	diverged := len(r.History) > 0 && r.live().SHA256 != c.Live().SHA256 && !c.Includes(r.live())
+	diverged := len(r.History) > 0 && r.live().SHA256 != c.Live().SHA256 && !Includes(c.History, r.live())
 	late := c.Late && r.live().SHA256 != c.Live().SHA256
 	if diverged || late || c.Source.Generation != old.Source.Generation {
 		next.Generation = max(r.Generation+1, c.Source.Generation)

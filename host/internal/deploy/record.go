@@ -79,8 +79,8 @@ func shortened(history []Deployment, limit int) []Deployment {
 	return history[:min(len(history), max(limit, previous+1))]
 }
 
-// includes reports whether d is in a history, or is a repetition that shortened has dropped from it.
-func includes(history []Deployment, d Deployment) bool {
+// Includes reports whether d is in a history, or is a repetition that shortened has dropped from it.
+func Includes(history []Deployment, d Deployment) bool {
 	i := slices.IndexFunc(history, func(kept Deployment) bool { return kept.Version <= d.Version })
 	if i <= 0 || history[i].Version == d.Version {
 		return i >= 0 && history[i].Is(d)

@@ -64,7 +64,7 @@ func TestShortHistoryDecidesLikeTheWholeOne(t *testing.T) {
 			}
 			oldest := short.History[len(short.History)-1].Version
 			for _, d := range whole.History[:min(step, 30)] {
-				if includes(short.History, d) != (d.Version >= oldest) {
+				if Includes(short.History, d) != (d.Version >= oldest) {
 					t.Fatalf("wrong about whether %+v includes %+v", short.History, d)
 				}
 				if short.uses(d.SHA256) && fmt.Sprint(short.checkChange(d.SHA256)) != fmt.Sprint(whole.checkChange(d.SHA256)) {
@@ -73,7 +73,7 @@ func TestShortHistoryDecidesLikeTheWholeOne(t *testing.T) {
 				if at := short.liveAt(d.Time); at != nil && at.Version != d.Version {
 					t.Fatalf("%+v attributes the time of version %d to %d", short.History, d.Version, at.Version)
 				}
-				if d.SHA256 = "other"; includes(short.History, d) {
+				if d.SHA256 = "other"; Includes(short.History, d) {
 					t.Fatalf("%+v includes %+v", short.History, d)
 				}
 			}
@@ -118,6 +118,42 @@ func TestUnchangedCodeChangesNothing(t *testing.T) {
 			t.Errorf("the repetition was acknowledged after %v, before the deployment", took)
 		}
 		first.Wait()
+	})
+}
+
+func TestOutdatedInstanceNoticesAChange(t *testing.T) {
+	inFleet(t, func(t *testing.T, f fleet) {
+		a, b := f.start(), f.start()
+		a.deploy("one", false)
+		b.awaitCode("one")
+		b.disconnect()
+		a.deploy("two", false)
+		if _, err := b.deployIfChanged("one"); !errors.As(err, new(*UnavailableError)) {
+			t.Errorf("without Redis: %v", err)
+		}
+		b.before.Store(nil)
+		if d, err := b.deployIfChanged("one"); err != nil || d.Version != 3 {
+			t.Errorf("got version %d, %v", d.Version, err)
+		}
+	})
+}
+
+func TestPlanRestrictsWhoShipsCode(t *testing.T) {
+	inFleet(t, func(t *testing.T, f fleet) {
+		h, name := f.startHost(1), tenantNamespace(0)
+		h.deploy(name, "one")
+		h.requiresJWT.Store(true)
+		for credential, want := range map[Credential]struct{ deploys, rollsBack bool }{
+			TenantJWT: {deploys: true, rollsBack: true}, OperatorToken: {rollsBack: true}, IssuedToken: {},
+		} {
+			req := Request{Namespace: name, Credential: credential}
+			if _, err := h.Deploy(t.Context(), req, config.JS, []byte("two")); (err == nil) != want.deploys {
+				t.Errorf("deploy with credential %d: %v", credential, err)
+			}
+			if _, err := h.Rollback(t.Context(), req, new(uint64(1))); (err == nil) != want.rollsBack {
+				t.Errorf("roll back with credential %d: %v", credential, err)
+			}
+		}
 	})
 }
 

@@ -58,7 +58,7 @@ func (h *History) Empty() bool { return len(h.record.History) == 0 }
 // RanHere reports whether this instance's disk copy belongs to this history, rather than to that of
 // an earlier namespace.
 func (h *History) RanHere() bool {
-	return includes(h.record.History, h.local.live())
+	return Includes(h.record.History, h.local.live())
 }
 
 // RunsElsewhere reports whether another instance follows this history now. The report of a crashed

@@ -41,6 +41,8 @@ type host struct {
 	added   sync.Map             // the result of Added by name
 	// before is called with each script that the host sends, and can delay or fail it.
 	before atomic.Pointer[func(s *l1.RecordScript, key string) error]
+
+	requiresJWT atomic.Bool // the plan has code-from: jwt
 }
 
 // startHost starts a host with the first n namespaces open.
@@ -71,7 +73,7 @@ func (h *host) Config() *config.Config { return h.cfg }
 
 func (h *host) Namespace(_ context.Context, name string) (config.Namespace, bool) {
 	_, removed := h.removed.Load(name)
-	return config.Namespace{Name: name, Loader: &config.Loader{Deployable: true}}, !removed
+	return config.Namespace{Name: name, Loader: &config.Loader{Deployable: true, RequiresJWT: h.requiresJWT.Load()}}, !removed
 }
 
 func (h *host) Eval(ctx context.Context, s *l1.RecordScript, key string, args ...string) ([]string, error) {

@@ -31,8 +31,9 @@ import (
 )
 
 const (
-	maxJWTBytes  = 16 << 10
-	maxNameRunes = 128
+	maxJWTBytes     = 16 << 10
+	maxNameRunes    = 128
+	maxSubjectRunes = 255 // as in OpenID Connect
 	// maxCached bounds the verified JWTs in memory. Others are verified again.
 	maxCached = 20_000
 	// recheckAfter is how long a JWT outlives the removal of its key from the known ones.
@@ -210,9 +211,6 @@ func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
 	}
 	return &grant{token: token}, nil
 }
-
-// maxSubjectRunes is the limit that OpenID Connect sets for the sub claim.
-const maxSubjectRunes = 255
 
 // printable keeps a client's text from forging lines in logs, terminals and RESP replies.
 func printable(text string) string {

@@ -77,9 +77,6 @@ type verdict struct {
 // nothing about the code.
 func wasStarved(timeout time.Duration, state *os.ProcessState) bool {
 	const ordinaryDelay = 5 * time.Second // the start of a process can take most of a short timeout
-	if state == nil {
-		return false
-	}
 	cpu := state.UserTime() + state.SystemTime()
 	return timeout-cpu > max(cpu, ordinaryDelay)
 }
@@ -129,7 +126,7 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 
 	var v verdict
 	switch {
-	case errors.Is(context.Cause(ctx), timedOut) && wasStarved(limits.Timeout, cmd.ProcessState):
+	case errors.Is(context.Cause(ctx), timedOut) && cmd.ProcessState != nil && wasStarved(limits.Timeout, cmd.ProcessState):
 		return fmt.Errorf("the compiler had a CPU for less than half of deploy.compile-timeout: %w", loader.ErrHostResources)
 	case ctx.Err() != nil:
 		return context.Cause(ctx)

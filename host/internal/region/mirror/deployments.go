@@ -118,7 +118,7 @@ func choose(local, remote deploy.Copy, region config.Region, decided bool) (_ de
 	// The local history is this region's own, or is from an earlier home region.
 	switch {
 	case theirs.Revision == 0:
-	case live.Version == 0 || live.SHA256 == remote.Live().SHA256 || remote.Includes(live):
+	case live.Version == 0 || live.SHA256 == remote.Live().SHA256 || deploy.Includes(remote.History, live):
 		return remote, true
 	case have.Home != "" || live.Region != "":
 		if n := len(remote.History); n > 0 && !live.Time.Before(remote.History[n-1].Time) { // or it has only left the history

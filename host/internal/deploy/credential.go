@@ -1,7 +1,5 @@
 package deploy
 
-// This file decides who may change the code of a tenant whose plan has code-from: jwt.
-
 import (
 	"context"
 	"net/http"
@@ -24,13 +22,10 @@ const (
 
 // NewRequest returns a request of a token's holder.
 func NewRequest(namespace string, t *tenant.Token) Request {
-	req := Request{Namespace: namespace, Token: t.Principal(), Subject: t.Subject}
-	switch {
-	case t.Tenant == "":
-		req.Credential = OperatorToken
-	case t.IsJWT:
+	req := Request{Namespace: namespace, Token: t.Principal(), Subject: t.Subject, Credential: OperatorToken}
+	if t.Tenant != "" && t.IsJWT {
 		req.Credential = TenantJWT
-	default:
+	} else if t.Tenant != "" {
 		req.Credential = IssuedToken
 	}
 	return req
