@@ -269,6 +269,8 @@ metrics:                                     # Prometheus metrics
     # basic:
       ## shared | process: whether scripts share sandboxed workers with other tenants
       # isolation: shared
+      ## any | jwt: jwt accepts code only from JWTs whose rule names the tenant, and refuses inline scripts
+      # code-from: any
       ## defaults for the tenants' namespaces; the top-level defaults do not apply to them
       # defaults:
         # ttl: 10m                           # or any other field of users below, except type and the loader's code
