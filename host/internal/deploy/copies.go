@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -59,7 +58,7 @@ func (r record) asCopy() Copy {
 func (r record) following(c Copy) record {
 	old := r.asCopy()
 	next := record{Revision: max(r.Revision+1, c.Source.Revision), Generation: r.Generation, History: c.History, Source: c.Source, Dispute: c.Dispute}
-	diverged := len(r.History) > 0 && r.live().SHA256 != c.Live().SHA256 && !slices.ContainsFunc(c.History, r.live().Is)
+	diverged := len(r.History) > 0 && r.live().SHA256 != c.Live().SHA256 && !Includes(c.History, r.live())
 	late := c.Late && r.live().SHA256 != c.Live().SHA256
 	if diverged || late || c.Source.Generation != old.Source.Generation {
 		next.Generation = max(r.Generation+1, c.Source.Generation)

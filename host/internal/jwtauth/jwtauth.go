@@ -31,8 +31,9 @@ import (
 )
 
 const (
-	maxJWTBytes  = 16 << 10
-	maxNameRunes = 128
+	maxJWTBytes     = 16 << 10
+	maxNameRunes    = 128
+	maxSubjectRunes = 255 // as in OpenID Connect
 	// maxCached bounds the verified JWTs in memory. Others are verified again.
 	maxCached = 20_000
 	// recheckAfter is how long a JWT outlives the removal of its key from the known ones.
@@ -204,6 +205,7 @@ func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
 		return nil, err
 	}
 	token.Name = fmt.Sprintf("%s:%.*s", p.Name, maxNameRunes, printable(cmp.Or(append(all.values(p.NameClaim), id.Subject)...)))
+	token.IsJWT, token.Subject = true, fmt.Sprintf("%.*s", maxSubjectRunes, printable(id.Subject))
 	if token.Expires = time.Now().Add(recheckAfter); id.Expiry.Before(token.Expires) {
 		token.Expires = id.Expiry
 	}
