@@ -27,6 +27,9 @@ type rolloutFlags struct {
 	tenantAPI
 	Invalidate bool          `help:"Discard the values that earlier versions loaded."`
 	Try        []string      `sep:"none" placeholder:"KEY" help:"Load this key with the new code first, show the result beside the live code's, and change nothing if the load fails. Repeatable."`
+	Sample     *int          `placeholder:"N" help:"Load up to N cached keys (at most 1000) with both versions first, report the differences, and change nothing if only the new code fails."`
+	Same       bool          `help:"With --sample, also change nothing if a result differs."`
+	Rate       *int          `placeholder:"N" help:"With --sample, the maximum loads per second (default 100)."`
 	DryRun     bool          `help:"Run the checks without changing anything."`
 	Wait       time.Duration `default:"1m" help:"How long to wait for all instances to switch; 0 does not wait."`
 	regionFlags
@@ -36,6 +39,15 @@ func (f rolloutFlags) query() url.Values {
 	query := url.Values{}
 	for _, key := range f.Try {
 		query.Add("try", key)
+	}
+	if f.Sample != nil {
+		query.Set("sample", strconv.Itoa(*f.Sample))
+	}
+	if f.Same {
+		query.Set("same", "true")
+	}
+	if f.Rate != nil {
+		query.Set("rate", strconv.Itoa(*f.Rate))
 	}
 	if f.Invalidate {
 		query.Set("invalidate", "true")
@@ -107,17 +119,22 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 		}
 	}
 	var d deployment
-	_, err := api.call(ctx, req, &d)
-	if rejected, ok := errors.AsType[*client.Problem](err); ok {
-		d.Trials = rejected.Trials
+	stopProgress := func() {}
+	if f.Sample != nil && isTerminal(io.err) {
+		stopProgress = showSampleProgress(ctx, io.err, api, namespace)
 	}
-	for _, line := range describeTrials(d.Trials) {
+	_, err := api.call(ctx, req, &d)
+	stopProgress()
+	if rejected, ok := errors.AsType[*client.Problem](err); ok {
+		d.Trials, d.Sample, d.Warnings = rejected.Trials, rejected.Sample, rejected.Warnings
+	}
+	for _, line := range append(describeTrials(d.Trials), describeSample(d.Sample)...) {
 		progress("%s", line)
 	}
-	if err != nil {
-		return err
+	if err != nil && f.JSON && d.Sample != nil {
+		_ = writeJSON(io.out, map[string]any{"sample": d.Sample}) // the refusal matters more
 	}
-	if err := printWarnings(io, d.Warnings); err != nil {
+	if err := cmp.Or(err, printWarnings(io, d.Warnings)); err != nil {
 		return err
 	}
 	switch {

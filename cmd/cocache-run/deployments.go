@@ -18,6 +18,10 @@ type deploymentStatus struct {
 	Instances   []instanceReport `json:"instances"`
 	Absent      []string         `json:"absent,omitempty"`
 	Idle        int              `json:"idle,omitempty"`
+	Sample      *struct {
+		Sampled int `json:"sampled"`
+		Drawn   int `json:"drawn"`
+	} `json:"sample,omitempty"`
 }
 
 // progress describes a rollout in which some of the reporting instances are behind.
@@ -47,6 +51,7 @@ type deployment struct {
 	Region     string          `json:"region,omitempty"`
 	Warnings   []string        `json:"warnings,omitempty"` // only in the response to an upload
 	Trials     json.RawMessage `json:"trials,omitempty"`   // likewise
+	Sample     json.RawMessage `json:"sample,omitempty"`   // likewise
 }
 
 func (d deployment) code() string {

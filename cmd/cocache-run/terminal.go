@@ -46,10 +46,15 @@ func shellWord(text string) string {
 
 // escapeOnTerminal escapes a value if w is a terminal. Pipes and files get the exact bytes.
 func escapeOnTerminal(w io.Writer, value string) string {
-	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+	if isTerminal(w) {
 		return escapeControls(value)
 	}
 	return value
+}
+
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 // readHidden reads a credential from standard input, without its final line break. A terminal

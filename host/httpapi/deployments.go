@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/toplevel"
@@ -32,14 +34,14 @@ func deploymentOperations() map[string]operation {
 	return map[string]operation{
 		http.MethodGet: {name: "list-deployments", reads: true, params: []string{"regions"}, run: (*call).listDeployments,
 			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}},
-		http.MethodPost: {name: "deploy", params: []string{"invalidate", trialParameter, "dry-run"}, run: (*call).deploy,
+		http.MethodPost: {name: "deploy", params: []string{"invalidate", trialParameter, "dry-run", "sample", "same", "rate"}, run: (*call).deploy,
 			scopes: []tenant.Scope{tenant.Deploy}},
 	}
 }
 
 func rollbackOperations() map[string]operation {
 	return map[string]operation{
-		http.MethodPost: {name: "rollback", params: []string{"version", "invalidate", trialParameter, "dry-run"}, run: (*call).rollback,
+		http.MethodPost: {name: "rollback", params: []string{"version", "invalidate", trialParameter, "dry-run", "sample", "same", "rate"}, run: (*call).rollback,
 			scopes: []tenant.Scope{tenant.Deploy}},
 	}
 }
@@ -92,9 +94,9 @@ func (c *call) deploy() *problem.Problem {
 		return problem.InvalidRequest("the request body is empty; send the script or the module")
 	}
 	ctx, topLevel := toplevel.Request(c.Request.Context(), req.Namespace)
-	ctx, trials := trial.Request(ctx, c.client.Token().May(tenant.Read))
+	ctx, trials := c.requestTrials(ctx, req)
 	d, err := c.deployments.Deploy(ctx, req, engine, code)
-	return c.deployed(req, deploymentResponse{d, append(topLevel.Warnings(), trials.Warnings...), trials.Results}, err)
+	return c.deployed(req, deploymentResponse{d, append(topLevel.Warnings(), trials.Warnings...), trials.Results, trials.Summary}, err)
 }
 
 // artifactLimit returns the size limit of an upload, and the refusal of a larger one. An uploaded
@@ -124,9 +126,9 @@ func (c *call) rollback() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	ctx, trials := trial.Request(c.Request.Context(), c.client.Token().May(tenant.Read))
+	ctx, trials := c.requestTrials(c.Request.Context(), req)
 	d, err := c.deployments.Rollback(ctx, req, version)
-	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results}, err)
+	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results, trials.Summary}, err)
 }
 
 func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem) {
@@ -142,10 +144,38 @@ func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem
 			return req, problem.InvalidRequest(fmt.Sprintf("a key to try exceeds limits.max-key-bytes = %d", limit))
 		}
 	}
+	if req.Sample, refused = c.sampleRequest(); refused != nil {
+		return req, refused
+	}
 	if req.Invalidate, refused = c.booleanParameter("invalidate"); refused == nil {
 		req.DryRun, refused = c.booleanParameter("dry-run")
 	}
 	return req, refused
+}
+
+// sampleRequest returns nil or a *trial.Sample.
+func (c *call) sampleRequest() (deploy.Sample, *problem.Problem) {
+	if !c.query.Has("sample") {
+		if c.query.Has("same") || c.query.Has("rate") {
+			return nil, problem.InvalidRequest("same and rate apply to a sample; set sample to its number of keys")
+		}
+		return nil, nil
+	}
+	if n, err := strconv.Atoi(c.query.Get("sample")); err != nil || n < 1 || n > trial.MaxSample {
+		return nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d", trial.MaxSample))
+	}
+	o, err := verify.ParseOptions(c.query)
+	if err != nil {
+		return nil, problem.InvalidRequest(err.Error())
+	}
+	same, refused := c.booleanParameter("same")
+	return &trial.Sample{Size: o.Sample, Rate: o.Rate, MaxScans: c.limits.MaxScansPerMinute, Same: same}, refused
+}
+
+func (c *call) requestTrials(ctx context.Context, req deploy.Request) (context.Context, *trial.Report) {
+	ctx, report := trial.Request(ctx, c.client.Token().May(tenant.Read))
+	report.Sample, _ = req.Sample.(*trial.Sample)
+	return ctx, report
 }
 
 func (c *call) booleanParameter(name string) (bool, *problem.Problem) {
@@ -174,6 +204,7 @@ type deploymentResponse struct {
 	deploy.Deployment
 	Warnings []string       `json:"warnings,omitempty"`
 	Trials   []trial.Result `json:"trials,omitempty"`
+	Sample   *trial.Summary `json:"sample,omitempty"`
 }
 
 func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *problem.Problem {
@@ -181,6 +212,10 @@ func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *pr
 		refused := c.deploymentProblem(err)
 		if errors.As(err, new(*deploy.RejectedError)) && len(d.Trials) > 0 {
 			refused.Trials, _ = json.Marshal(d.Trials) // only texts and numbers
+		}
+		if d.Sample != nil {
+			refused.Sample, _ = json.Marshal(d.Sample) // likewise
+			refused.Warnings = d.Warnings
 		}
 		return refused
 	}

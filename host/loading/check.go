@@ -7,10 +7,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/internal/deploy/trial"
+	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
@@ -59,10 +61,19 @@ func (o *Opener) Check(ctx context.Context, ns config.Namespace, limits config.D
 
 // CheckStored is Check for code that was accepted before, and so is exempt from the limits of new code.
 func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits config.Deploy, among directory.Directory, keys []string) error {
+	report := trial.From(ctx)
+	if report.Sample != nil {
+		release, err := o.samples.Acquire(ctx, ownerOf(ns))
+		if err != nil {
+			return err
+		}
+		defer release()
+	}
 	release, err := o.checks.Acquire(ctx, ownerOf(ns))
 	if err != nil {
 		return err
 	}
+	release = sync.OnceFunc(release)
 	defer release()
 	if err := o.awaitShare(ctx, ns, limits); err != nil {
 		return err
@@ -83,7 +94,12 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 	if s.neighbours != nil {
 		s.neighbours.among.Store(&among)
 	}
-	return s.try(ctx, keys)
+	if err := s.try(ctx, keys); err != nil || report.Sample == nil {
+		return err
+	}
+	release()
+	// The sample's lines would overwrite the log, and show its keys to tokens without the read scope.
+	return report.RunSample(tenantlog.Mute(ctx), ns.Policy, loader.Func(s.load))
 }
 
 // try loads keys, and checks that the cache would accept the results.

@@ -9,6 +9,9 @@ import (
 const (
 	// maxChecks limits the checks that run at once. Each has at most one child process.
 	maxChecks = 4
+	// maxSamples limits the checks with a sample. They return their slot of checks before the long part, so that
+	// they cannot delay a rollback.
+	maxSamples = 2
 	// maxCompilers limits the compiler processes for uploads, and separately those for rollouts, so
 	// that slow uploads cannot delay code that is already deployed.
 	maxCompilers = 2
@@ -18,14 +21,15 @@ const (
 )
 
 // turns are the workers at which tenants take turns. A caller that holds a slot of checks may wait
-// for any of the others, because a trial call can open a namespace that it reads. No other caller
-// holds two.
+// for any of the others, because a trial call can open a namespace that it reads. A slot of samples
+// is taken before that. No other caller holds two.
 type turns struct {
-	checks, uploadCompilers, rolloutCompilers, openings *fair.Semaphore
+	samples, checks, uploadCompilers, rolloutCompilers, openings *fair.Semaphore
 }
 
 func newTurns() turns {
 	return turns{
+		samples:          fair.NewSemaphore("samples", maxSamples),
 		checks:           fair.NewSemaphore("loader checks", maxChecks),
 		uploadCompilers:  fair.NewSemaphore("uploads", maxCompilers),
 		rolloutCompilers: fair.NewSemaphore("rollouts", maxCompilers),

@@ -44,6 +44,9 @@ type Members struct {
 	Errors         []Fault `json:"errors,omitempty"`        // of a configuration
 	// Trials has the results of the keys that a rejected deployment has tried.
 	Trials json.RawMessage `json:"trials,omitempty"`
+	// Sample and Warnings are the result of a rejected deployment's sample.
+	Sample   json.RawMessage `json:"sample,omitempty"`
+	Warnings []string        `json:"warnings,omitempty"`
 }
 
 // Fault is one thing that is wrong in a file.

@@ -33,6 +33,13 @@ func NewHandler(script loader.Loader, c Config) *Loader {
 // IsHandler reports whether l is from NewHandler.
 func IsHandler(l *Loader) bool { return l.handler != nil }
 
+type siteKey struct{}
+
+// WithSiteOf returns a context in which LoadKey uses the scheme and host of r, which may be nil.
+func WithSiteOf(ctx context.Context, r *Request) context.Context {
+	return context.WithValue(ctx, siteKey{}, r)
+}
+
 // LoadKey calls a fetch handler for a caller that has no HTTP cache in front of it, such as a command or a Go
 // program. The result is an ordinary loader's, and says how the HTTP cache would store the response.
 func LoadKey(ctx context.Context, script loader.Loader, req loader.Request) (loader.Result, error) {
@@ -40,6 +47,9 @@ func LoadKey(ctx context.Context, script loader.Loader, req loader.Request) (loa
 	fill, err := l.fillOf(context.Background(), req.Key)
 	if err != nil {
 		return loader.Result{}, err
+	}
+	if r, _ := ctx.Value(siteKey{}).(*Request); r != nil {
+		fill.request.site = r.site
 	}
 	fill.request.site.headers = caller.Headers(ctx)
 	d := &load{Loader: l, fill: fill, request: &fill.request}

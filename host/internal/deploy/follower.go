@@ -46,6 +46,7 @@ type Follower struct {
 	freshness    *records.Freshness // of the known record
 	watch        watch
 	uploadSlot   chan struct{}
+	sample       atomic.Pointer[Sample] // of the request that has the uploadSlot
 	attempts     rateLimiter
 	recordNotice notice.Notice
 	diskNotice   notice.Notice
@@ -71,6 +72,8 @@ type state struct {
 	readAt     time.Duration // when the last read that Redis answered began
 	recordErr  error         // why the record in Redis cannot be used
 	activation activation
+
+	waitingRollbacks int // for the uploadSlot
 }
 
 // NewFollower returns a follower for a deployable namespace of cfg. One that is never started

@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
@@ -31,7 +32,10 @@ type Request struct {
 	Token      string   // the name of the caller's token, for the history and the log
 	Try        []string // keys that must load before the code goes live
 	Invalidate bool
-	DryRun     bool // stop after the checks
+	DryRun     bool   // stop after the checks
+	Sample     Sample // may be nil
+
+	isRollback bool
 }
 
 // Status is a namespace's history and the state of its rollout.
@@ -45,6 +49,8 @@ type Status struct {
 	Idle int `json:"idle,omitempty"`
 	// ConfiguredLoader means that the configuration has code of its own, which is version 0.
 	ConfiguredLoader bool `json:"configuredLoader,omitempty"`
+	// Sample is set while this instance runs one.
+	Sample *SampleProgress `json:"sample,omitempty"`
 }
 
 // MaxBytes returns the size limit of an upload to a namespace.
@@ -66,6 +72,7 @@ func (m *Manager) Deploy(ctx context.Context, req Request, engine config.Engine,
 
 // Rollback deploys the code of an earlier version again. A nil version selects the previous code.
 func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (Deployment, error) {
+	req.isRollback = true
 	return m.submit(ctx, req, func(ctx context.Context, f *Follower) (Release, error) {
 		if _, err := f.readForUpdate(ctx); err != nil {
 			return Release{}, err
@@ -101,7 +108,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 		instances[i].Current = instance.runs(live)
 	}
 	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances),
-		Idle: f.idle(ctx, instances), ConfiguredLoader: f.settings.Load().hasConfigured}, nil
+		Idle: f.idle(ctx, instances), ConfiguredLoader: f.settings.Load().hasConfigured, Sample: f.sampleProgress()}, nil
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.
@@ -141,19 +148,22 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 }
 
 func (f *Follower) submit(ctx context.Context, req Request, candidate func(context.Context, *Follower) (Release, error)) (Deployment, error) {
-	select { // one at a time, so that a rollback sees the deployment before it
-	case f.uploadSlot <- struct{}{}:
-		defer func() { <-f.uploadSlot }()
-	case <-ctx.Done():
-		return Deployment{}, context.Cause(ctx)
+	// One at a time, so that a rollback sees the deployment before it.
+	if err := f.takeUploadSlot(ctx, req.isRollback && !req.DryRun); err != nil {
+		return Deployment{}, err
 	}
+	defer func() { <-f.uploadSlot }()
 	release, err := candidate(ctx, f)
 	if err != nil {
 		return Deployment{}, err
 	}
-	switch err := f.runtime.Check(dryrun.With(ctx, req.DryRun), release, req.Try); {
-	case ctx.Err() != nil:
-		return Deployment{}, context.Cause(ctx)
+	checking, stop := f.watchSample(ctx, req.Sample)
+	defer stop()
+	switch err := f.runtime.Check(dryrun.With(checking, req.DryRun), release, req.Try); {
+	case checking.Err() != nil:
+		return Deployment{}, context.Cause(checking)
+	case errors.As(err, new(*problem.Problem)), errors.As(err, new(*UnavailableError)): // the sample could not be drawn
+		return Deployment{}, err
 	case errors.Is(err, loader.ErrHostResources):
 		return Deployment{}, &UnavailableError{err}
 	case errors.Is(err, ErrNotDeployable), errors.As(err, new(*fair.BusyError)):

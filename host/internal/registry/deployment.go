@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -55,12 +56,34 @@ func (t deployTarget) Check(ctx context.Context, release deploy.Release, keys []
 			return v.source.Loader().Load(ctx, req)
 		})
 	}
+	if sample := trial.From(ctx).Sample; sample != nil {
+		if err := v.draw(ctx, sample); err != nil {
+			return err
+		}
+	}
 	check := t.entry.registry.opts.Loaders.Check
 	if release.RollbackTo != nil {
 		check = t.entry.registry.opts.Loaders.CheckStored
 	}
 	if err := check(ctx, d.effective(), d.settings, v.inputs, keys); err != nil {
 		return &deploy.CheckError{Err: err, Members: rejectionMembers(err)}
+	}
+	return nil
+}
+
+// draw chooses the keys of a sample, which counts as a scan.
+func (v *Version) draw(ctx context.Context, sample *trial.Sample) error {
+	if refused := v.api.Maintenance.TakeScan(ctx, sample.MaxScans); refused != nil {
+		return refused
+	}
+	if limit := v.api.Maintenance.RateLimit; limit > 0 {
+		sample.Rate = min(sample.Rate, limit)
+	}
+	if v.handles {
+		sample.Prepare = httpcache.Verified{Proxy: httpcache.Of(&v.api)}.PrepareTrial
+	}
+	if err := sample.Draw(ctx, v.entry.l1); err != nil {
+		return &deploy.UnavailableError{Err: err}
 	}
 	return nil
 }

@@ -28,6 +28,11 @@ func WithKey(ctx context.Context, key string) context.Context {
 	return context.WithValue(ctx, cacheKeyKey{}, key)
 }
 
+type mutedKey struct{}
+
+// Mute discards the entries of the loads that ctx starts.
+func Mute(ctx context.Context) context.Context { return context.WithValue(ctx, mutedKey{}, true) }
+
 // Writer adds the entries of one version of a namespace's loader. A nil Writer discards them.
 type Writer struct {
 	store     *Store // nil after Detach
@@ -83,6 +88,9 @@ func (w *Writer) Warn(message string) {
 }
 
 func (w *Writer) add(ctx context.Context, e Entry) {
+	if ctx.Value(mutedKey{}) != nil {
+		return
+	}
 	e.Message, e.Key = w.clean(e.Message), w.clean(e.Key)
 	e.RequestID, _ = ctx.Value(requestIDKey{}).(string)
 	e.Loader = w.loader

@@ -12,6 +12,8 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
+const maxDecodedJSON = 1 << 20
+
 // digest stands for a result, so that a sample of large values needs little memory.
 type digest struct {
 	kind   cache.Kind
@@ -36,23 +38,34 @@ func digestOf(codec policy.Codec, found cache.Lookup) digest {
 	return digest{found.Kind, response.Status, sha256.Sum256(content)}
 }
 
-// SameValue reports whether two values are equal, apart from the order of their objects' members.
-func SameValue(codec policy.Codec, a, b string) bool {
-	if codec == policy.JSON && (!json.Valid([]byte(a)) || !json.Valid([]byte(b))) {
-		codec = policy.Raw
+// Comparable returns the decoded form of a JSON value. Any other value becomes a text that does not depend
+// on the order of its objects' members.
+func Comparable(codec policy.Codec, value string) any {
+	type opaque string // unlike any JSON string
+	if codec == policy.JSON && len(value) <= maxDecodedJSON && json.Valid([]byte(value)) {
+		decoded, _ := decodeJSON(value) // it is valid
+		return decoded
 	}
-	return digestOf(codec, cache.Lookup{Value: a}) == digestOf(codec, cache.Lookup{Value: b})
+	if content, err := canonical(codec, value); codec == policy.Msgpack && err == nil {
+		return opaque(content)
+	}
+	return opaque(value)
+}
+
+func decodeJSON(value string) (decoded any, err error) {
+	d := json.NewDecoder(strings.NewReader(value))
+	d.UseNumber()
+	err = d.Decode(&decoded)
+	return decoded, err
 }
 
 // canonical sorts the members of objects, whose order is random in some loaders' languages.
 // Larger values are left as they are, because decoding multiplies their size.
 func canonical(codec policy.Codec, value string) ([]byte, error) {
 	switch {
-	case codec == policy.JSON && len(value) <= 1<<20:
-		var decoded any
-		d := json.NewDecoder(strings.NewReader(value))
-		d.UseNumber()
-		if err := d.Decode(&decoded); err != nil {
+	case codec == policy.JSON && len(value) <= maxDecodedJSON:
+		decoded, err := decodeJSON(value)
+		if err != nil {
 			return nil, err
 		}
 		return json.Marshal(decoded)

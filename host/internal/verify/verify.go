@@ -119,7 +119,7 @@ func Run(ctx context.Context, c Cache, in L1, o Options) (_ Report, err error) {
 		keys[i] = httpvalue.StoredKey(c, key)
 	}
 	if keys == nil {
-		if keys, err = sample(ctx, in, o.Sample); err != nil {
+		if keys, _, err = Sample(ctx, in, o.Sample); err != nil {
 			return Report{}, fmt.Errorf("list keys: %w", &cache.ReadError{Err: err})
 		}
 	}
@@ -144,13 +144,14 @@ func Run(ctx context.Context, c Cache, in L1, o Options) (_ Report, err error) {
 
 var errEnough = errors.New("enough keys were scanned")
 
-// sample draws up to n distinct keys uniformly, by reservoir sampling.
-func sample(ctx context.Context, in L1, n int) ([]string, error) {
-	var chosen []string
+// Sample draws up to n distinct keys uniformly, by reservoir sampling, and sorts them. It also counts the
+// entries of callers, which it leaves out.
+func Sample(ctx context.Context, in L1, n int) (chosen []string, ofCallers int, err error) {
 	scanned := 0
-	err := in.EachKey(ctx, func(keys []string) error {
+	err = in.EachKey(ctx, func(keys []string) error {
 		for _, key := range keys {
 			if caller.IsEntryKey(key) { // only its caller has the headers to load it
+				ofCallers++
 				continue
 			}
 			if scanned++; len(chosen) < n {
@@ -165,27 +166,32 @@ func sample(ctx context.Context, in L1, n int) ([]string, error) {
 		return nil
 	})
 	if err != nil && !errors.Is(err, errEnough) {
-		return nil, err
+		return nil, 0, err
 	}
 	slices.Sort(chosen)
-	return slices.Compact(chosen), nil // SCAN can repeat keys
+	return slices.Compact(chosen), ofCallers, nil // SCAN can repeat keys
 }
 
 func each(ctx context.Context, probes []*probe, step func(context.Context, *probe) (outcome, error)) {
-	next := make(chan *probe)
+	Each(ctx, probes, func(p *probe) { p.outcome, p.err = step(ctx, p) })
+}
+
+// Each calls step for several items at once, and waits for the calls. It stops handing out items when ctx ends.
+func Each[T any](ctx context.Context, items []T, step func(T)) {
+	next := make(chan T)
 	var running sync.WaitGroup
 	for range workers {
 		running.Go(func() {
-			for p := range next {
-				p.outcome, p.err = step(ctx, p)
+			for item := range next {
+				step(item)
 			}
 		})
 	}
-	for _, p := range probes {
+	for _, item := range items {
 		if ctx.Err() != nil {
 			break
 		}
-		next <- p
+		next <- item
 	}
 	close(next)
 	running.Wait()

@@ -7,12 +7,10 @@ package trial
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 	"unicode/utf8"
 
-	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
@@ -20,6 +18,8 @@ import (
 
 // maxShown is how many bytes of a value a report has.
 const maxShown = 64 << 10
+
+const lostTagsWarning = "the new code lacks tags that the live code returns, so invalidating those tags will miss its values"
 
 // Result is what the new code has returned for one key.
 type Result struct {
@@ -44,6 +44,9 @@ type Report struct {
 	Warnings []string
 	// Live is the loader to compare with, or nil.
 	Live loader.Loader
+	// Sample is nil unless the request asks for one. Summary is its result, if it has run to its end.
+	Sample  *Sample
+	Summary *Summary
 
 	// Timeout is the new code's loader.limits.timeout.
 	Timeout time.Duration
@@ -72,28 +75,31 @@ func From(ctx context.Context) *Report {
 // candidate has logged since it was last called.
 func (r *Report) Try(ctx context.Context, p policy.Policy, candidate loader.Loader, key string, log func() []Line) error {
 	began := time.Now()
-	loaded, err := load(ctx, p, candidate, key)
+	tried, err := answer(ctx, p, candidate, key)
 	took := time.Since(began)
-	answer := answerUnder(p, key, loaded, err)
-	result := Result{Outcome: r.shown(answer), Log: log()}
-	if answer.HTTP != nil && answer.HTTP.Status >= 500 { // frameworks turn an exception into such a response
-		err = loader.Failf("the response has status %d", answer.HTTP.Status)
-	}
+	result := Result{Outcome: r.shown(tried), Log: log()}
 	if err == nil && took > r.Timeout/2 && !r.warnedOfTime {
 		r.warnIfSlowAgain(ctx, p, candidate, key)
 		log() // the next key must not get these lines
 	}
 	if err == nil && r.Live != nil {
-		loaded, err := load(ctx, p, r.Live, key)
-		live := answerUnder(p, key, loaded, err)
-		result.Live, result.Differences = new(r.shown(live)), differences(p.Codec, answer, live)
+		live, _ := answer(ctx, p, r.Live, key) // a failure is a difference in the status
+		result.Live, result.Differences = new(r.shown(live)), differences(tried.document(p.Codec), live.document(p.Codec))
+		if len(lostTags(live, tried)) > 0 {
+			r.warn("for a tried key, " + lostTagsWarning)
+		}
 	}
-	const ignoredTags = "the loader returns tags, but the namespace ignores them; set tags: true to invalidate by them"
-	if answer.Tags != nil && !p.Tags && !slices.Contains(r.Warnings, ignoredTags) {
-		r.Warnings = append(r.Warnings, ignoredTags)
+	if tried.Tags != nil && !p.Tags {
+		r.warn("the loader returns tags, but the namespace ignores them; set tags: true to invalidate by them")
 	}
 	r.Results = append(r.Results, result)
 	return err
+}
+
+func (r *Report) warn(text string) {
+	if !slices.Contains(r.Warnings, text) {
+		r.Warnings = append(r.Warnings, text)
+	}
 }
 
 // warnIfSlowAgain repeats a slow load, because the first may have included the start of a worker or an instance.
@@ -105,6 +111,16 @@ func (r *Report) warnIfSlowAgain(ctx context.Context, p policy.Policy, candidate
 		r.Warnings = append(r.Warnings, fmt.Sprintf("loading %.64q takes %v, which is over half of loader.limits.timeout = %s, so reads "+
 			"may time out on a busy instance; raise the timeout, or make the loader faster", key, took.Round(time.Millisecond), policy.Text(r.Timeout)))
 	}
+}
+
+// answer loads a key, and fails if a read would count as failed.
+func answer(ctx context.Context, p policy.Policy, l loader.Loader, key string) (Answer, error) {
+	loaded, err := load(ctx, p, l, key)
+	a := answerUnder(p, key, loaded, err)
+	if a.HTTP != nil && a.HTTP.Status >= 500 { // frameworks turn an exception into such a response
+		err = loader.Failf("the response has status %d", a.HTTP.Status)
+	}
+	return a, err
 }
 
 func load(ctx context.Context, p policy.Policy, l loader.Loader, key string) (loader.Result, error) {
@@ -150,44 +166,4 @@ func (r *Report) shown(a Answer) Outcome {
 		}
 	}
 	return Outcome{a, len(value)}
-}
-
-func differences(codec policy.Codec, a, b Answer) (parts []string) {
-	if a.Status != b.Status || (a.HTTP == nil) != (b.HTTP == nil) || a.HTTP != nil && a.HTTP.Status != b.HTTP.Status {
-		return []string{"status"}
-	}
-	if a.HTTP != nil {
-		codec = policy.JSON // if the bodies are JSON
-	}
-	for _, part := range []struct {
-		name string
-		same bool
-	}{
-		{"value", a.Value == nil || verify.SameValue(codec, string(*a.Value), string(*b.Value))},
-		{"headers", a.ContentType == b.ContentType && maps.EqualFunc(a.stableHeaders(), b.stableHeaders(), slices.Equal)},
-		{"tags", slices.Equal(a.sortedTags(), b.sortedTags())},
-		{"ttl", a.TTL == b.TTL && a.NoStore == b.NoStore},
-		{"version", a.Version == b.Version},
-	} {
-		if !part.same {
-			parts = append(parts, part.name)
-		}
-	}
-	return parts
-}
-
-func (a Answer) stableHeaders() map[string][]string {
-	if a.HTTP == nil {
-		return nil
-	}
-	headers := maps.Clone(a.HTTP.Headers)
-	delete(headers, "Date")
-	return headers
-}
-
-func (a Answer) sortedTags() []Bytes {
-	if a.Tags == nil {
-		return nil
-	}
-	return slices.Compact(slices.Sorted(slices.Values(*a.Tags)))
 }

@@ -100,6 +100,19 @@ func (v Verified) LoadUncached(ctx context.Context, key string) (cache.Lookup, e
 	return v.Proxy.LoadUncached(ctx, key)
 }
 
+// PrepareTrial returns a context in which httploader.LoadKey asks for the same scheme and host as LoadUncached.
+// It reports false unless the key has a cached response, because other requests may not be safe to repeat.
+func (v Verified) PrepareTrial(ctx context.Context, key string) (context.Context, bool) {
+	want := cache.Want{Held: true}
+	found, r, err := v.readAnyHost(ctx, key, want)
+	if r == nil && err == nil {
+		plain, _ := v.loader.PlainRequest(key) // Read finds nothing for an invalid key
+		r = &plain
+		found, err = v.Proxy.Read(ctx, key, want)
+	}
+	return httploader.WithSiteOf(ctx, r), err == nil && (found.Kind == cache.Value || found.Kind == cache.Absent)
+}
+
 // AnySpelling is the cache of a script that has a load function, or is not yet open. Another instance may run a
 // fetch handler, so an invalidation of a path also reaches its normal spelling.
 type AnySpelling struct{ *cache.Cache }

@@ -49,6 +49,7 @@ func (f *Frame) refuse(h Handler, p *problem.Problem) {
 	}
 	shown.Detail = h.TextForClient(shown.Detail)
 	shown.Trials = []byte(h.TextForClient(string(shown.Trials)))
+	shown.Sample = []byte(h.TextForClient(string(shown.Sample)))
 	shown.Errors = slices.Clone(shown.Errors)
 	for i, fault := range shown.Errors {
 		shown.Errors[i].Message = h.TextForClient(fault.Message)
