@@ -121,7 +121,7 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 	var d deployment
 	stopProgress := func() {}
 	if f.Sample != nil && isTerminal(io.err) {
-		stopProgress = showSampleProgress(ctx, io.err, api, namespace)
+		stopProgress = showSampleTime(ctx, io.err)
 	}
 	_, err := api.call(ctx, req, &d)
 	stopProgress()

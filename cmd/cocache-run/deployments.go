@@ -18,10 +18,6 @@ type deploymentStatus struct {
 	Instances   []instanceReport `json:"instances"`
 	Absent      []string         `json:"absent,omitempty"`
 	Idle        int              `json:"idle,omitempty"`
-	Sample      *struct {
-		Sampled int `json:"sampled"`
-		Drawn   int `json:"drawn"`
-	} `json:"sample,omitempty"`
 }
 
 // progress describes a rollout in which some of the reporting instances are behind.

@@ -94,7 +94,10 @@ func (c *call) deploy() *problem.Problem {
 		return problem.InvalidRequest("the request body is empty; send the script or the module")
 	}
 	ctx, topLevel := toplevel.Request(c.Request.Context(), req.Namespace)
-	ctx, trials := c.requestTrials(ctx, req)
+	ctx, trials, refused := c.requestTrials(ctx)
+	if refused != nil {
+		return refused
+	}
 	d, err := c.deployments.Deploy(ctx, req, engine, code)
 	return c.deployed(req, deploymentResponse{d, append(topLevel.Warnings(), trials.Warnings...), trials.Results, trials.Summary}, err)
 }
@@ -126,7 +129,10 @@ func (c *call) rollback() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	ctx, trials := c.requestTrials(c.Request.Context(), req)
+	ctx, trials, refused := c.requestTrials(c.Request.Context())
+	if refused != nil {
+		return refused
+	}
 	d, err := c.deployments.Rollback(ctx, req, version)
 	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results, trials.Summary}, err)
 }
@@ -144,38 +150,29 @@ func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem
 			return req, problem.InvalidRequest(fmt.Sprintf("a key to try exceeds limits.max-key-bytes = %d", limit))
 		}
 	}
-	if req.Sample, refused = c.sampleRequest(); refused != nil {
-		return req, refused
-	}
+	req.HasSample = c.query.Has("sample")
 	if req.Invalidate, refused = c.booleanParameter("invalidate"); refused == nil {
 		req.DryRun, refused = c.booleanParameter("dry-run")
 	}
 	return req, refused
 }
 
-// sampleRequest returns nil or a *trial.Sample.
-func (c *call) sampleRequest() (deploy.Sample, *problem.Problem) {
-	if !c.query.Has("sample") {
-		if c.query.Has("same") || c.query.Has("rate") {
-			return nil, problem.InvalidRequest("same and rate apply to a sample; set sample to its number of keys")
-		}
-		return nil, nil
+// requestTrials asks the check for a report, and for a sample if the query has one.
+func (c *call) requestTrials(ctx context.Context) (context.Context, *trial.Report, *problem.Problem) {
+	ctx, report := trial.Request(ctx, c.client.Token().May(tenant.Read))
+	if !c.query.Has("sample") && !c.query.Has("same") && !c.query.Has("rate") {
+		return ctx, report, nil
 	}
 	if n, err := strconv.Atoi(c.query.Get("sample")); err != nil || n < 1 || n > trial.MaxSample {
-		return nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d", trial.MaxSample))
+		return nil, nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d; same and rate need it", trial.MaxSample))
 	}
 	o, err := verify.ParseOptions(c.query)
 	if err != nil {
-		return nil, problem.InvalidRequest(err.Error())
+		return nil, nil, problem.InvalidRequest(err.Error())
 	}
 	same, refused := c.booleanParameter("same")
-	return &trial.Sample{Size: o.Sample, Rate: o.Rate, MaxScans: c.limits.MaxScansPerMinute, Same: same}, refused
-}
-
-func (c *call) requestTrials(ctx context.Context, req deploy.Request) (context.Context, *trial.Report) {
-	ctx, report := trial.Request(ctx, c.client.Token().May(tenant.Read))
-	report.Sample, _ = req.Sample.(*trial.Sample)
-	return ctx, report
+	report.Sample = &trial.Sample{Size: o.Sample, Rate: o.Rate, MaxScans: c.limits.MaxScansPerMinute, Same: same}
+	return ctx, report, refused
 }
 
 func (c *call) booleanParameter(name string) (bool, *problem.Problem) {

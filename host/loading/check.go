@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/directory"
@@ -73,7 +72,6 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 	if err != nil {
 		return err
 	}
-	release = sync.OnceFunc(release)
 	defer release()
 	if err := o.awaitShare(ctx, ns, limits); err != nil {
 		return err
@@ -97,7 +95,7 @@ func (o *Opener) CheckStored(ctx context.Context, ns config.Namespace, limits co
 	if err := s.try(ctx, keys); err != nil || report.Sample == nil {
 		return err
 	}
-	release()
+	release() // see maxSamples
 	// The sample's lines would overwrite the log, and show its keys to tokens without the read scope.
 	return report.RunSample(tenantlog.Mute(ctx), ns.Policy, loader.Func(s.load))
 }

@@ -104,6 +104,8 @@ operations:
     description: |
       The body is one script without imports, or a Wasm module. It is compiled and started, and the keys in `try` are loaded, before it goes
       live. A failure returns 422 `invalid-artifact` and changes nothing. `trials` has the results of `try`, also in a 422. Requires `loader.deployable`.
+      With `sample`, up to 1,000 cached keys are loaded with both versions, and the response's `sample` has the result. The code is refused if only it
+      fails on a key, or with `same` if a result differs. A rollback cancels a sample with 409 `deployment-conflict`.
     body: { text/javascript: {}, application/wasm: {} }
     responses: &deployed
       "200": { description: A dry run passed; its version is 0, content: { application/json: { schema: { $ref: "#/components/schemas/Deployment" } } } }
@@ -396,6 +398,7 @@ parameters:
   rate: { in: query, description: "Maximum loads per second; the namespace's rate-limit also caps it", schema: { type: integer, minimum: 1, maximum: 10000, default: 100 } }
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }
   repair: { in: query, description: Invalidate the stale entries, schema: { type: boolean, default: false } }
+  same: { in: query, description: Refuse the code if the sample finds a difference or compares nothing, schema: { type: boolean, default: false } }
   dry-run: { in: query, description: Run the checks without changing anything, schema: { type: boolean, default: false } }
   regions: { in: query, description: Also ask the other regions whether they run the live version, schema: { type: boolean, default: false } }
   view: { in: query, description: What to read, schema: { enum: [tenants, deployments, artifact, status, tenant, deployment, usage] } }
@@ -650,6 +653,31 @@ components:
         region: { type: string, description: The home region in which it was made }
         warnings: { type: array, items: { type: string }, description: Advice from the checks; only in the response to an upload }
         trials: { $ref: "#/components/schemas/Trials" }
+        sample: { $ref: "#/components/schemas/SampleSummary" }
+    SampleSummary:
+      type: object
+      description: The sampled keys by outcome. paths and examples need the read scope
+      required: [sampled, equal, different, volatile, failed, skipped, lostTags, ofCallers]
+      properties:
+        sampled: { type: integer }
+        equal: { type: integer, description: Apart from the paths that differ between two runs of the live code }
+        different: { type: integer }
+        volatile: { type: integer, description: The whole value differs between two runs of the live code }
+        failed: { type: integer, description: Only the new code fails }
+        skipped: { type: integer, description: "The live code fails, or the key cannot be loaded now" }
+        lostTags: { type: integer, description: The keys for which the new code lacks a tag of the live code }
+        ofCallers: { type: integer, description: "The entries that were not drawn, because they need their callers' headers" }
+        paths: { description: "The number of different keys by path: a JSON Pointer into the value, or status, value, tags, ttl, version or headers/NAME" }
+        examples:
+          type: array
+          description: Up to five failed or different keys
+          items:
+            allOf:
+              - $ref: "#/components/schemas/TrialOutcome"
+              - type: object
+                properties:
+                  live: { $ref: "#/components/schemas/TrialOutcome" }
+                  differences: { type: array, description: Up to five of its paths, items: { type: string } }
     Trials:
       type: array
       description: The result of each key in try, up to the first that failed
@@ -740,4 +768,6 @@ components:
             type: object
             properties: { file: { type: string }, line: { type: integer }, column: { type: integer }, message: { type: string } }
         trials: { $ref: "#/components/schemas/Trials" }
+        sample: { $ref: "#/components/schemas/SampleSummary" }
+        warnings: { type: array, items: { type: string }, description: Advice from the checks of a deployment that its sample has refused }
         namespaceType: { type: string, description: The namespace type that does not support the operation }

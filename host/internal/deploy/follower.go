@@ -46,7 +46,6 @@ type Follower struct {
 	freshness    *records.Freshness // of the known record
 	watch        watch
 	uploadSlot   chan struct{}
-	sample       atomic.Pointer[Sample] // of the request that has the uploadSlot
 	attempts     rateLimiter
 	recordNotice notice.Notice
 	diskNotice   notice.Notice

@@ -32,8 +32,8 @@ type Request struct {
 	Token      string   // the name of the caller's token, for the history and the log
 	Try        []string // keys that must load before the code goes live
 	Invalidate bool
-	DryRun     bool   // stop after the checks
-	Sample     Sample // may be nil
+	DryRun     bool // stop after the checks
+	HasSample  bool // the check is long, and a rollback cancels it
 
 	isRollback bool
 }
@@ -49,8 +49,6 @@ type Status struct {
 	Idle int `json:"idle,omitempty"`
 	// ConfiguredLoader means that the configuration has code of its own, which is version 0.
 	ConfiguredLoader bool `json:"configuredLoader,omitempty"`
-	// Sample is set while this instance runs one.
-	Sample *SampleProgress `json:"sample,omitempty"`
 }
 
 // MaxBytes returns the size limit of an upload to a namespace.
@@ -108,7 +106,7 @@ func (m *Manager) Status(ctx context.Context, namespace string) (Status, error) 
 		instances[i].Current = instance.runs(live)
 	}
 	return Status{Version: live.Version, Deployments: append([]Deployment{}, r.History...), Instances: instances, Absent: m.absent(ctx, instances),
-		Idle: f.idle(ctx, instances), ConfiguredLoader: f.settings.Load().hasConfigured, Sample: f.sampleProgress()}, nil
+		Idle: f.idle(ctx, instances), ConfiguredLoader: f.settings.Load().hasConfigured}, nil
 }
 
 // submit counts and logs an attempt to deploy what candidate returns.
@@ -157,8 +155,12 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	if err != nil {
 		return Deployment{}, err
 	}
-	checking, stop := f.watchSample(ctx, req.Sample)
-	defer stop()
+	checking := ctx
+	if req.HasSample {
+		var stop func()
+		checking, stop = f.watchSample(ctx)
+		defer stop()
+	}
 	switch err := f.runtime.Check(dryrun.With(checking, req.DryRun), release, req.Try); {
 	case checking.Err() != nil:
 		return Deployment{}, context.Cause(checking)

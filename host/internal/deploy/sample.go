@@ -8,17 +8,6 @@ import (
 	"sync"
 )
 
-// Sample is a comparison with the live code that is part of a request's check.
-type Sample interface {
-	Progress() (sampled, drawn int)
-}
-
-// SampleProgress counts the keys of a running Sample.
-type SampleProgress struct {
-	Sampled int `json:"sampled"`
-	Drawn   int `json:"drawn"`
-}
-
 var errSuperseded = fmt.Errorf("%w: a rollback or another deployment has cancelled the sample; check the history before you try again", ErrConflict)
 
 // takeUploadSlot waits for the namespace's turn. A request that isUrgent cancels the samples before it.
@@ -37,30 +26,16 @@ func (f *Follower) takeUploadSlot(ctx context.Context, isUrgent bool) error {
 
 // watchSample returns a context that ends when a rollback waits here, or when any instance replaces the
 // live code. The caller must hold the upload slot, and call stop.
-func (f *Follower) watchSample(ctx context.Context, sample Sample) (_ context.Context, stop func()) {
-	if sample == nil {
-		return ctx, func() {}
-	}
+func (f *Follower) watchSample(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	compared := f.known().live().Version
-	f.sample.Store(&sample)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		f.await(ctx, func(s state) bool { return s.waitingRollbacks > 0 || s.record.live().Version != compared })
 		cancel(errSuperseded)
 	})
 	return ctx, func() {
-		f.sample.Store(nil)
 		cancel(nil)
 		watcher.Wait()
 	}
-}
-
-func (f *Follower) sampleProgress() *SampleProgress {
-	sample := f.sample.Load()
-	if sample == nil {
-		return nil
-	}
-	sampled, drawn := (*sample).Progress()
-	return &SampleProgress{sampled, drawn}
 }

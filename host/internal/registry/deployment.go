@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
+	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -82,7 +83,8 @@ func (v *Version) draw(ctx context.Context, sample *trial.Sample) error {
 	if v.handles {
 		sample.Prepare = httpcache.Verified{Proxy: httpcache.Of(&v.api)}.PrepareTrial
 	}
-	if err := sample.Draw(ctx, v.entry.l1); err != nil {
+	var err error
+	if sample.Keys, sample.OfCallers, err = verify.Sample(ctx, v.entry.l1, sample.Size); err != nil {
 		return &deploy.UnavailableError{Err: err}
 	}
 	return nil

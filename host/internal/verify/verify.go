@@ -173,14 +173,14 @@ func Sample(ctx context.Context, in L1, n int) (chosen []string, ofCallers int, 
 }
 
 func each(ctx context.Context, probes []*probe, step func(context.Context, *probe) (outcome, error)) {
-	Each(ctx, probes, func(p *probe) { p.outcome, p.err = step(ctx, p) })
+	Each(ctx, probes, workers, func(p *probe) { p.outcome, p.err = step(ctx, p) })
 }
 
 // Each calls step for several items at once, and waits for the calls. It stops handing out items when ctx ends.
-func Each[T any](ctx context.Context, items []T, step func(T)) {
+func Each[T any](ctx context.Context, items []T, maxConcurrent int, step func(T)) {
 	next := make(chan T)
 	var running sync.WaitGroup
-	for range workers {
+	for range min(workers, maxConcurrent) {
 		running.Go(func() {
 			for item := range next {
 				step(item)

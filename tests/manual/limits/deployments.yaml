@@ -32,6 +32,26 @@ limits:
     unit: bytes
     scope: key
     beyond: The value is cut.
+  - name: Keys in a deployment's sample
+    constant: host/internal/deploy/trial.MaxSample
+    scope: request
+    beyond: 400 `invalid-request`
+  - name: Time in which a sample starts keys
+    constant: host/internal/deploy/trial.maxSampleTime
+    scope: request
+    beyond: A warning says how many keys were covered.
+  - name: Paths that a sample reports
+    constant: host/internal/deploy/trial.maxPaths
+    scope: request
+    beyond: Further paths are not listed, but their keys count as different.
+  - name: Differences in a sampled value
+    constant: host/internal/deploy/trial.maxChanges
+    scope: key
+    beyond: The value is compared as a whole. So is one above 1 MiB, or with a difference at a path of over 512 bytes.
+  - name: Samples that run at once
+    constant: host/loading.maxSamples
+    scope: instance
+    beyond: Others wait. Each tenant runs one at a time.
   - name: Size of the log
     constant: host/internal/tenantlog.ringBytes
     unit: bytes

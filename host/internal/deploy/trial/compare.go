@@ -3,8 +3,6 @@ package trial
 // This file compares two answers for the same key.
 
 import (
-	"encoding/json"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,9 +17,6 @@ const (
 	maxChanges   = 10_000
 	maxPathBytes = 512
 )
-
-// The paths of parts in a document.
-const statusPath, valuePath = "/status", "/value"
 
 // document has the parts of an answer that are compared, in a form that jsondiff can walk.
 func (a Answer) document(codec policy.Codec) map[string]any {
@@ -46,15 +41,14 @@ func (a Answer) document(codec policy.Codec) map[string]any {
 
 func (a Answer) sortedTags() []Bytes {
 	if a.Tags == nil {
-		return []Bytes{}
+		return nil
 	}
 	return slices.Compact(slices.Sorted(slices.Values(*a.Tags)))
 }
 
-// lostTags returns the tags of live that candidate lacks.
-func lostTags(live, candidate Answer) []Bytes {
+func losesTags(live, candidate Answer) bool {
 	kept := candidate.sortedTags()
-	return slices.DeleteFunc(live.sortedTags(), func(tag Bytes) bool { return slices.Contains(kept, tag) })
+	return slices.ContainsFunc(live.sortedTags(), func(tag Bytes) bool { return !slices.Contains(kept, tag) })
 }
 
 // differences names the parts in which two documents differ. Another status makes the other parts meaningless.
@@ -66,7 +60,7 @@ func differences(a, b map[string]any) []string {
 	return slices.DeleteFunc(parts, func(part string) bool { return reflect.DeepEqual(a[part], b[part]) })
 }
 
-// changes are the differences between two documents, by path.
+// changes are the differences between two documents, by part and JSON Pointer, as in value/name.
 type changes map[string]jsondiff.Difference
 
 func changesOf(a, b map[string]any) changes {
@@ -81,10 +75,31 @@ func changesOf(a, b map[string]any) changes {
 			found[d.Path] = d
 		}
 		for path, d := range found {
-			all["/"+part+path] = d
+			all[part+path] = d
 		}
 	}
 	return all
+}
+
+func (c changes) has(path string) bool {
+	_, ok := c[path]
+	return ok
+}
+
+// without returns the sorted paths of the changes that volatile does not explain. A place in the value has
+// only its JSON Pointer.
+func (c changes) without(volatile changes) (paths []string) {
+	for path, d := range c {
+		if volatile.explain(path, d.New) {
+			continue
+		}
+		if strings.HasPrefix(path, "value/") {
+			path = strings.TrimPrefix(path, "value")
+		}
+		paths = append(paths, path)
+	}
+	slices.Sort(paths)
+	return paths
 }
 
 // explain reports whether the changes between two runs of the live code account for a change of the new code.
@@ -93,28 +108,10 @@ func (c changes) explain(path string, candidate any) bool {
 	if d, ok := c[path]; ok {
 		return reflect.TypeOf(candidate) == reflect.TypeOf(d.Old) || reflect.TypeOf(candidate) == reflect.TypeOf(d.New)
 	}
-	for path != "" {
-		path = path[:strings.LastIndexByte(path, '/')]
-		if _, ok := c[path]; ok {
+	for i, r := range path {
+		if r == '/' && c.has(path[:i]) {
 			return true
 		}
 	}
 	return false
-}
-
-// shownPath returns a JSON Pointer for a place in the value, and otherwise a name such as tags or headers/Vary.
-func shownPath(path string) string {
-	if strings.HasPrefix(path, valuePath+"/") {
-		return path[len(valuePath):]
-	}
-	return path[1:]
-}
-
-// excerpt returns the start of one side of a difference as JSON, or "" if that side is missing.
-func excerpt(value any) string {
-	if value == (jsondiff.Missing{}) {
-		return ""
-	}
-	text, _ := json.Marshal(value) // a document has only JSON's types
-	return fmt.Sprintf("%.200s", text)
 }

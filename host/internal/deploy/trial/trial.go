@@ -85,7 +85,7 @@ func (r *Report) Try(ctx context.Context, p policy.Policy, candidate loader.Load
 	if err == nil && r.Live != nil {
 		live, _ := answer(ctx, p, r.Live, key) // a failure is a difference in the status
 		result.Live, result.Differences = new(r.shown(live)), differences(tried.document(p.Codec), live.document(p.Codec))
-		if len(lostTags(live, tried)) > 0 {
+		if losesTags(live, tried) {
 			r.warn("for a tried key, " + lostTagsWarning)
 		}
 	}

@@ -1,0 +1,275 @@
+package host_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cocache/cocache/host"
+	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
+	"github.com/cocache/cocache/tests/support/servicetest/inprocess"
+)
+
+const sampleConfig = `version: 1
+listen: { http: { address: "127.0.0.1:0" }, proxy: { address: "127.0.0.1:0" } }
+redis: { mode: embedded, command-timeout: 30s }
+deploy: { key: 0123456789abcdef, dir: %q, max-per-minute: 100 }
+auth:
+  tokens:
+    app: { sha256: "%x", scopes: [read, write, deploy], namespaces: "*" }
+    ci: { sha256: "%x", scopes: deploy, namespaces: "*" }
+defaults: { ttl: 1h, tags: true, loads: { queue-wait: 30s }, loader: { limits: { timeout: 30s } } }
+namespaces:
+  u: { loader: { deployable: true, js: { state: pooled }, allow: { http: %[4]q, networks: 127.0.0.0/8 } } }
+  other: { loader: { deployable: true } }
+routes:
+  - { path: /, namespace: u }
+`
+
+// serveForSamples starts an instance whose namespace u may fetch from origin.
+func serveForSamples(t *testing.T, origin string) loggingInstance {
+	text := fmt.Sprintf(sampleConfig, t.TempDir(), sha256.Sum256([]byte("app")), sha256.Sum256([]byte("ci")), origin)
+	cfg, err := config.Load("config.yaml", strings.NewReader(text), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, _ := inprocess.Serve(t, cfg, host.Options{Logger: slog.New(slog.DiscardHandler), Worker: worker})
+	return loggingInstance{h, t}
+}
+
+const unusedOrigin = "http://127.0.0.1:1"
+
+type sampleCounts struct{ Sampled, Equal, Different, Volatile, Failed, Skipped, LostTags int }
+
+type sampleResponse struct {
+	servicetest.Response `json:"-"`
+
+	Warnings []string
+	Sample   struct {
+		sampleCounts
+		Paths    map[string]int
+		Examples []struct{ Key string }
+	}
+}
+
+func (i loggingInstance) sample(token, path, code, contentType string) sampleResponse {
+	got := servicetest.Do(i.t, i.Addr("http"), "POST /v1/namespaces/u/deployments"+path+"&rate=10000", code, contentType, "Authorization: Bearer "+token)
+	r := servicetest.Decode[sampleResponse](i.t, got.Body)
+	r.Response = got
+	return r
+}
+
+// The versions of a loader. Their faults affect the keys that start with x.
+const (
+	original = iota
+	refactored
+	changedField
+	lostTags
+	exception
+)
+
+func sampledScript(entry string) func(*testing.T, int) string {
+	return func(_ *testing.T, version int) string {
+		return fmt.Sprintf(`function user(key) {
+			const fault = key.startsWith("x") ? %[1]d : 0, at = Date.now(), name = fault === %[2]d ? null : "Ada"
+			if (fault === %[3]d) throw new Error("no row " + key)
+			return { value: %[1]d === %[4]d ? { name, at } : { at, name }, tags: fault === %[5]d ? [] : ["org"] }
+		}
+		`, version, changedField, exception, refactored, lostTags) + entry
+	}
+}
+
+var (
+	sampledFunction = sampledScript(`export function load(key, ctx) { const u = user(key); ctx.tag(...u.tags); return u.value }`)
+	sampledHandler  = sampledScript(`export default { fetch(request) {
+		const u = user(new URL(request.url).pathname.slice(1))
+		return Response.json(u.value, { headers: { "Cache-Control": "max-age=3600", "Cache-Tag": u.tags.join() } })
+	} }`)
+)
+
+func sampledModule(t *testing.T, version int) string {
+	prereq.Program(t, "wasm-ld", "install the package lld")
+	prereq.Program(t, "clang", "install the package clang")
+	file := filepath.Join(t.TempDir(), "loader.wasm")
+	clang := exec.CommandContext(t.Context(), "clang", "--target=wasm32", "-nostdlib", "-ffreestanding", "-O1", "-mbulk-memory", "-I../sdk/c",
+		"-Wl,--no-entry", fmt.Sprintf("-DFAULT=%d", version), "-o", file, "testdata/sampled.c")
+	if out, err := clang.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return servicetest.ReadFile(t, file)
+}
+
+func TestSampleFindsFaultsInOneKeyOfTwenty(t *testing.T) {
+	for name, engine := range map[string]struct {
+		code        func(*testing.T, int) string
+		contentType string
+	}{
+		"wasm": {sampledModule, moduleType}, "function": {sampledFunction, scriptType}, "handler": {sampledHandler, scriptType},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			i := serveForSamples(t, unusedOrigin)
+			i.send("http", "app", "POST u/deployments", engine.code(t, original), engine.contentType)
+			for n := range 1000 {
+				key := fmt.Sprint("k", n)
+				if n%20 == 0 {
+					key = fmt.Sprint("x", n)
+				}
+				i.send("http", "app", "GET u/keys/"+key, "")
+			}
+			for _, c := range []struct {
+				version int
+				query   string
+				status  int
+				counts  sampleCounts
+				path    string
+			}{
+				{changedField, "&same=true", 422, sampleCounts{Sampled: 1000, Equal: 950, Different: 50}, "/name"},
+				{lostTags, "&dry-run=true", 200, sampleCounts{Sampled: 1000, Equal: 950, Different: 50, LostTags: 50}, "tags"},
+				{exception, "", 422, sampleCounts{Sampled: 1000, Equal: 950, Failed: 50}, ""},
+				{refactored, "&same=true", 201, sampleCounts{Sampled: 1000, Equal: 1000}, ""},
+			} {
+				got := i.sample("app", "?sample=1000"+c.query, engine.code(t, c.version), engine.contentType)
+				warnsOfTags := strings.Contains(strings.Join(got.Warnings, ""), "for 50 of 1000 sampled keys, the new code lacks tags")
+				if got.Status != c.status || got.Sample.sampleCounts != c.counts || warnsOfTags != (c.version == lostTags) ||
+					c.path != "" && got.Sample.Paths[c.path] != 50 || len(got.Sample.Examples) != min(5, 1000-c.counts.Equal) {
+					t.Errorf("%+v: got %d %.1500s", c, got.Status, got.Body)
+				}
+			}
+		})
+	}
+}
+
+func TestSampleLeavesNoTrace(t *testing.T) {
+	t.Parallel()
+	i := serveForSamples(t, unusedOrigin)
+	// The live code fails on the keys that were written, so a sample could feed the backoff through either version.
+	i.send("http", "app", "POST u/deployments", `let failures = 0
+		export function load(key) { if (key.startsWith("written")) throw new Error("down"); return "live" }`, scriptType)
+	for n := range 50 {
+		i.send("http", "app", fmt.Sprint("GET u/keys/read", n), "")
+		i.send("http", "app", fmt.Sprint("PUT u/keys/written", n), `"written"`, "Content-Type: application/json")
+	}
+	loadMetrics := func() (lines []string) {
+		for line := range strings.Lines(servicetest.Do(t, i.Addr("http"), "GET /metrics", "", "Authorization: Bearer app").Body) {
+			if strings.Contains(line, `namespace="u"`) && (strings.HasPrefix(line, "cocache_load") || strings.Contains(line, "breaker")) {
+				lines = append(lines, line)
+			}
+		}
+		return lines
+	}
+	t.Log(loadMetrics())
+	got := i.sample("app", "?sample=100", `export function load(key) { if (key !== "read0") throw new Error("broken"); return "new" }`, scriptType)
+	if want := (sampleCounts{Sampled: 100, Different: 1, Failed: 49, Skipped: 50}); got.Sample.sampleCounts != want {
+		t.Fatalf("got %s, want %+v", got.Body, want)
+	}
+	if body := i.send("http", "app", "GET u/keys/read0", "", "Cache-Control: max-age=0"); body != `"live"` {
+		t.Errorf("the cache has %s", body)
+	}
+	i.send("http", "app", "GET u/keys/read1", "", "Cache-Control: no-cache") // a backoff or an open breaker would refuse this load
+	i.send("http", "app", "GET u/keys/unread", "")
+}
+
+func TestSampleShowsOnlyCountsWithoutTheReadScope(t *testing.T) {
+	t.Parallel()
+	i := serveForSamples(t, unusedOrigin)
+	i.send("http", "app", "POST u/deployments", `export function load(key, ctx) { ctx.tag(key); return { [key]: "private" } }`, scriptType)
+	i.send("http", "app", "GET u/keys/private-a", "")
+	i.send("http", "app", "GET u/keys/private-b", "")
+	const code = `export function load(key) { console.log(key); if (key.endsWith("a")) throw new Error(key); return { [key]: key } }`
+	if got := i.sample("app", "?sample=2", code, scriptType); got.Sample.Paths["/private-b"] != 1 || len(got.Sample.Examples) != 2 {
+		t.Errorf("with the read scope: %s", got.Body)
+	}
+	got := i.sample("ci", "?sample=2", code, scriptType)
+	if want := (sampleCounts{Sampled: 2, Different: 1, Failed: 1, LostTags: 1}); got.Sample.sampleCounts != want || len(got.Warnings) != 1 || strings.Contains(got.Body, "private") {
+		t.Errorf("without the read scope: %s", got.Body)
+	}
+	i.send("http", "ci", "POST u/deployments?try=last", code, scriptType)
+	var log string
+	servicetest.Eventually(t, "the later trial is logged", func() bool {
+		log = i.send("http", "ci", "GET u/logs", "")
+		return strings.Contains(log, "last")
+	})
+	if strings.Contains(log, "private") {
+		t.Errorf("the log has sampled keys: %s", log)
+	}
+}
+
+func TestRollbackCancelsASample(t *testing.T) {
+	t.Parallel()
+	held := make(chan struct{})
+	origin := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		close(held)
+		_, _ = io.Copy(io.Discard, r.Body)
+		<-r.Context().Done()
+	}))
+	t.Cleanup(origin.Close)
+	i := serveForSamples(t, origin.URL)
+	for _, version := range []string{"1", "2"} {
+		i.send("http", "app", "POST u/deployments", "export const load = () => "+version, scriptType)
+		i.send("http", "app", "POST other/deployments", "export const load = () => "+version, scriptType)
+	}
+	i.send("http", "app", "GET u/keys/k", "")
+	sampled := make(chan servicetest.Response, 1)
+	go func() {
+		got, _ := servicetest.Try(i.Addr("http"), "POST /v1/namespaces/u/deployments?sample=1", // an error leaves the status 0
+			fmt.Sprintf("export const load = () => fetch(%q)", origin.URL), scriptType, "Authorization: Bearer app")
+		sampled <- got
+	}()
+	<-held
+	i.send("http", "app", "POST other/deployments/rollback", "")
+	if len(sampled) > 0 {
+		t.Fatal("the rollback of another namespace has waited for the sample, or ended it")
+	}
+	i.send("http", "app", "POST u/deployments/rollback?invalidate=true&sample=1", "")
+	if got := <-sampled; got.Status != http.StatusConflict || !strings.Contains(got.Body, "cancelled the sample") {
+		t.Errorf("the sample got %d %s", got.Status, got.Body)
+	}
+	if body := i.send("http", "app", "GET u/keys/k", ""); body != "1" {
+		t.Errorf("got %s after the rollback", body)
+	}
+}
+
+func TestSampleAsksAHandlerForTheVisitorsHost(t *testing.T) {
+	t.Parallel()
+	i := serveForSamples(t, unusedOrigin)
+	const handler = `export default { fetch(request) {
+		const url = new URL(request.url), headers = { "Cache-Control": url.pathname === "/logout" ? "no-store" : "max-age=3600" }
+		return Response.json({ shop: url.host === "shop.example" ? %d : 0 }, { headers })
+	} }`
+	i.send("http", "app", "POST u/deployments", fmt.Sprintf(handler, 1), scriptType)
+	i.send("proxy", "", "GET /page", "", "Host: shop.example")
+	i.send("proxy", "", "GET /logout", "", "Host: shop.example")
+	got := i.sample("app", "?sample=10", fmt.Sprintf(handler, 2), scriptType)
+	if s := got.Sample; s.Sampled-s.Skipped != 1 || !maps.Equal(s.Paths, map[string]int{"/shop": 1}) {
+		t.Errorf("got %s", got.Body)
+	}
+}
+
+func TestSampleOfNothingIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	i := serveForSamples(t, unusedOrigin)
+	for _, c := range []struct {
+		query, text string
+		status      int
+	}{
+		{"?sample=10&same=true", "compared nothing", 422},
+		{"?sample=10", "compared nothing", 201},
+		{"?sample=1001", "from 1 to 1000", 400},
+		{"?same=true", "same and rate need it", 400},
+	} {
+		if got := i.sample("app", c.query, "export const load = () => 1", scriptType); got.Status != c.status || !strings.Contains(got.Body, c.text) {
+			t.Errorf("%+v: got %d %s", c, got.Status, got.Body)
+		}
+	}
+}
