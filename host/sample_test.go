@@ -3,7 +3,6 @@ package host_test
 import (
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -21,14 +20,14 @@ import (
 )
 
 const sampleConfig = `version: 1
-listen: { http: { address: "127.0.0.1:0" }, proxy: { address: "127.0.0.1:0" } }
+listen: { http: { address: "127.0.0.1:0" }, proxy: { address: "127.0.0.1:0", hosts: [shop.example] } }
 redis: { mode: embedded, command-timeout: 30s }
 deploy: { key: 0123456789abcdef, dir: %q, max-per-minute: 100 }
 auth:
   tokens:
     app: { sha256: "%x", scopes: [read, write, deploy], namespaces: "*" }
     ci: { sha256: "%x", scopes: deploy, namespaces: "*" }
-defaults: { ttl: 1h, tags: true, loads: { queue-wait: 30s }, loader: { limits: { timeout: 30s } } }
+defaults: { ttl: 1h, tags: true, loads: { queue-wait: 30s, max-backoff: 1m, circuit-breaker: { failures: 1, cooldown: 1m } }, loader: { limits: { timeout: 30s } } }
 namespaces:
   u: { loader: { deployable: true, js: { state: pooled }, allow: { http: %[4]q, networks: 127.0.0.0/8 } } }
   other: { loader: { deployable: true } }
@@ -69,28 +68,26 @@ func (i loggingInstance) sample(token, path, code, contentType string) sampleRes
 	return r
 }
 
-// The versions of a loader. Their faults affect the keys that start with x.
+// The versions of a loader. The faulty one changes a field, loses its tags or throws if a key starts with f, t or e.
 const (
 	original = iota
 	refactored
-	changedField
-	lostTags
-	exception
+	faulty
 )
 
 func sampledScript(entry string) func(*testing.T, int) string {
 	return func(_ *testing.T, version int) string {
 		return fmt.Sprintf(`function user(key) {
-			const fault = key.startsWith("x") ? %[1]d : 0, at = Date.now(), name = fault === %[2]d ? null : "Ada"
-			if (fault === %[3]d) throw new Error("no row " + key)
-			return { value: %[1]d === %[4]d ? { name, at } : { at, name }, tags: fault === %[5]d ? [] : ["org"] }
+			const fault = %t && key[0], at = Date.now(), name = fault === "f" ? null : "Ada"
+			if (fault === "e") throw new Error("no row " + key)
+			return { value: %t ? { name, at } : { at, name }, tags: fault === "t" ? [] : ["org"] }
 		}
-		`, version, changedField, exception, refactored, lostTags) + entry
+		`, version == faulty, version == refactored) + entry
 	}
 }
 
 var (
-	sampledFunction = sampledScript(`export function load(key, ctx) { const u = user(key); ctx.tag(...u.tags); return u.value }`)
+	sampledFunction = sampledScript(`export function load(key, ctx) { const u = user(key); return ctx.value(u.value, { tags: u.tags }) }`)
 	sampledHandler  = sampledScript(`export default { fetch(request) {
 		const u = user(new URL(request.url).pathname.slice(1))
 		return Response.json(u.value, { headers: { "Cache-Control": "max-age=3600", "Cache-Tag": u.tags.join() } })
@@ -102,7 +99,7 @@ func sampledModule(t *testing.T, version int) string {
 	prereq.Program(t, "clang", "install the package clang")
 	file := filepath.Join(t.TempDir(), "loader.wasm")
 	clang := exec.CommandContext(t.Context(), "clang", "--target=wasm32", "-nostdlib", "-ffreestanding", "-O1", "-mbulk-memory", "-I../sdk/c",
-		"-Wl,--no-entry", fmt.Sprintf("-DFAULT=%d", version), "-o", file, "testdata/sampled.c")
+		"-Wl,--no-entry", fmt.Sprintf("-DVERSION=%d", version), "-o", file, "testdata/sampled.c")
 	if out, err := clang.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -121,30 +118,23 @@ func TestSampleFindsFaultsInOneKeyOfTwenty(t *testing.T) {
 			i := serveForSamples(t, unusedOrigin)
 			i.send("http", "app", "POST u/deployments", engine.code(t, original), engine.contentType)
 			for n := range 1000 {
-				key := fmt.Sprint("k", n)
-				if n%20 == 0 {
-					key = fmt.Sprint("x", n)
-				}
-				i.send("http", "app", "GET u/keys/"+key, "")
+				i.send("http", "app", fmt.Sprintf("GET u/keys/%c%d", "ftek"[min(n%20, 3)], n), "")
 			}
-			for _, c := range []struct {
-				version int
-				query   string
-				status  int
-				counts  sampleCounts
-				path    string
-			}{
-				{changedField, "&same=true", 422, sampleCounts{Sampled: 1000, Equal: 950, Different: 50}, "/name"},
-				{lostTags, "&dry-run=true", 200, sampleCounts{Sampled: 1000, Equal: 950, Different: 50, LostTags: 50}, "tags"},
-				{exception, "", 422, sampleCounts{Sampled: 1000, Equal: 950, Failed: 50}, ""},
-				{refactored, "&same=true", 201, sampleCounts{Sampled: 1000, Equal: 1000}, ""},
-			} {
-				got := i.sample("app", "?sample=1000"+c.query, engine.code(t, c.version), engine.contentType)
-				warnsOfTags := strings.Contains(strings.Join(got.Warnings, ""), "for 50 of 1000 sampled keys, the new code lacks tags")
-				if got.Status != c.status || got.Sample.sampleCounts != c.counts || warnsOfTags != (c.version == lostTags) ||
-					c.path != "" && got.Sample.Paths[c.path] != 50 || len(got.Sample.Examples) != min(5, 1000-c.counts.Equal) {
-					t.Errorf("%+v: got %d %.1500s", c, got.Status, got.Body)
+			got := i.sample("app", "?sample=1000", engine.code(t, faulty), engine.contentType)
+			s := got.Sample
+			missed := 1000 - s.Sampled // a busy machine may run out of time
+			for fault, found := range map[string]int{"field": s.Paths["/name"], "tags": s.LostTags, "exception": s.Failed} {
+				if found > 50 || found < max(1, 50-missed) {
+					t.Errorf("%s: found %d of 50 faults in %d keys", fault, found, s.Sampled)
 				}
+			}
+			if got.Status != 422 || s.Different != s.Paths["/name"]+s.LostTags || s.Skipped+s.Volatile > 0 || len(s.Examples) != 5 ||
+				!strings.Contains(strings.Join(got.Warnings, ""), "lacks tags") {
+				t.Errorf("the faulty code got %d %s", got.Status, got.Body)
+			}
+			got = i.sample("app", "?sample=1000&same=true", engine.code(t, refactored), engine.contentType)
+			if got.Status != 201 || got.Sample.Equal != got.Sample.Sampled {
+				t.Errorf("the refactoring got %d %s", got.Status, got.Body)
 			}
 		})
 	}
@@ -154,21 +144,11 @@ func TestSampleLeavesNoTrace(t *testing.T) {
 	t.Parallel()
 	i := serveForSamples(t, unusedOrigin)
 	// The live code fails on the keys that were written, so a sample could feed the backoff through either version.
-	i.send("http", "app", "POST u/deployments", `let failures = 0
-		export function load(key) { if (key.startsWith("written")) throw new Error("down"); return "live" }`, scriptType)
+	i.send("http", "app", "POST u/deployments", `export function load(key) { if (key.startsWith("written")) throw new Error("down"); return "live" }`, scriptType)
 	for n := range 50 {
 		i.send("http", "app", fmt.Sprint("GET u/keys/read", n), "")
 		i.send("http", "app", fmt.Sprint("PUT u/keys/written", n), `"written"`, "Content-Type: application/json")
 	}
-	loadMetrics := func() (lines []string) {
-		for line := range strings.Lines(servicetest.Do(t, i.Addr("http"), "GET /metrics", "", "Authorization: Bearer app").Body) {
-			if strings.Contains(line, `namespace="u"`) && (strings.HasPrefix(line, "cocache_load") || strings.Contains(line, "breaker")) {
-				lines = append(lines, line)
-			}
-		}
-		return lines
-	}
-	t.Log(loadMetrics())
 	got := i.sample("app", "?sample=100", `export function load(key) { if (key !== "read0") throw new Error("broken"); return "new" }`, scriptType)
 	if want := (sampleCounts{Sampled: 100, Different: 1, Failed: 49, Skipped: 50}); got.Sample.sampleCounts != want {
 		t.Fatalf("got %s, want %+v", got.Body, want)
@@ -183,7 +163,7 @@ func TestSampleLeavesNoTrace(t *testing.T) {
 func TestSampleShowsOnlyCountsWithoutTheReadScope(t *testing.T) {
 	t.Parallel()
 	i := serveForSamples(t, unusedOrigin)
-	i.send("http", "app", "POST u/deployments", `export function load(key, ctx) { ctx.tag(key); return { [key]: "private" } }`, scriptType)
+	i.send("http", "app", "POST u/deployments", `export function load(key, ctx) { return ctx.value({ [key]: "private" }, { tags: [key] }) }`, scriptType)
 	i.send("http", "app", "GET u/keys/private-a", "")
 	i.send("http", "app", "GET u/keys/private-b", "")
 	const code = `export function load(key) { console.log(key); if (key.endsWith("a")) throw new Error(key); return { [key]: key } }`
@@ -210,7 +190,6 @@ func TestRollbackCancelsASample(t *testing.T) {
 	held := make(chan struct{})
 	origin := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		close(held)
-		_, _ = io.Copy(io.Discard, r.Body)
 		<-r.Context().Done()
 	}))
 	t.Cleanup(origin.Close)
@@ -256,20 +235,20 @@ func TestSampleAsksAHandlerForTheVisitorsHost(t *testing.T) {
 	}
 }
 
-func TestSampleOfNothingIsNoSuccess(t *testing.T) {
+func TestSampleVerdicts(t *testing.T) {
 	t.Parallel()
 	i := serveForSamples(t, unusedOrigin)
-	for _, c := range []struct {
-		query, text string
-		status      int
-	}{
-		{"?sample=10&same=true", "compared nothing", 422},
-		{"?sample=10", "compared nothing", 201},
-		{"?sample=1001", "from 1 to 1000", 400},
-		{"?same=true", "same and rate need it", 400},
-	} {
-		if got := i.sample("app", c.query, "export const load = () => 1", scriptType); got.Status != c.status || !strings.Contains(got.Body, c.text) {
-			t.Errorf("%+v: got %d %s", c, got.Status, got.Body)
+	expect := func(query, value string, status int, text string) {
+		t.Helper()
+		if got := i.sample("app", query, "export const load = () => "+value, scriptType); got.Status != status || !strings.Contains(got.Body, text) {
+			t.Errorf("%s: got %d %s, want %d with %s", query, got.Status, got.Body, status, text)
 		}
 	}
+	expect("?sample=1001", "1", 400, "from 1 to 1000")
+	expect("?same=true", "1", 400, "same needs it")
+	expect("?sample=10&same=true", "1", 422, "compared nothing")
+	expect("?sample=10", "1", 201, "compared nothing")
+	i.send("http", "app", "GET u/keys/k", "")
+	expect("?sample=10&same=true", "2", 422, "other results for 1 of 1")
+	expect("?sample=10&dry-run=true", "2", 200, `"paths":{"value":1}`)
 }

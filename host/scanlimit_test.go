@@ -81,6 +81,21 @@ func TestAdminListenerLimitsTheScansOfATenantsToken(t *testing.T) {
 	}
 }
 
+func TestASampleCountsAsAScan(t *testing.T) {
+	t.Parallel()
+	h := serveWithScanLimit(t)
+	createTenant(t, h, "shop", `{"loader": {"deployable": true}}`)
+	issued := servicetest.Do(t, h.Addr("admin"), "POST /admin/v1/tenants/shop/tokens", `{"name": "ci", "scopes": ["deploy"]}`, "Authorization: Bearer "+scanOperatorToken)
+	auth := "Authorization: Bearer " + servicetest.Decode[struct{ Token string }](t, issued.Body).Token
+	for range 3 {
+		servicetest.Do(t, h.Addr("http"), "POST /v1/namespaces/a/invalidate-all", "", auth)
+	}
+	r := servicetest.Do(t, h.Addr("http"), "POST /v1/namespaces/a/deployments?sample=1", "export const load = () => 1", scriptType, auth)
+	if r.Status != 429 || !strings.Contains(r.Body, "limits.max-scans-per-minute") {
+		t.Errorf("got %d %s", r.Status, r.Body)
+	}
+}
+
 func TestRESPScansAreLimitedPerTenant(t *testing.T) {
 	t.Parallel()
 	h := serveWithScanLimit(t)

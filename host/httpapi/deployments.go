@@ -160,11 +160,11 @@ func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem
 // requestTrials asks the check for a report, and for a sample if the query has one.
 func (c *call) requestTrials(ctx context.Context) (context.Context, *trial.Report, *problem.Problem) {
 	ctx, report := trial.Request(ctx, c.client.Token().May(tenant.Read))
-	if !c.query.Has("sample") && !c.query.Has("same") && !c.query.Has("rate") {
+	if !c.query.Has("sample") && c.query.Get("same") != "true" {
 		return ctx, report, nil
 	}
 	if n, err := strconv.Atoi(c.query.Get("sample")); err != nil || n < 1 || n > trial.MaxSample {
-		return nil, nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d; same and rate need it", trial.MaxSample))
+		return nil, nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d; same needs it", trial.MaxSample))
 	}
 	o, err := verify.ParseOptions(c.query)
 	if err != nil {

@@ -81,6 +81,9 @@ func (w *words) document(t *testing.T) object {
 		if plain, ok := strings.CutPrefix(name, "query-"); ok { // the path has a parameter of that name too
 			p["name"] = plain
 		}
+		if name == "deployment-sample" {
+			p["name"] = "sample"
+		}
 		if p["in"] == "path" {
 			p["required"] = true
 		}
@@ -153,6 +156,9 @@ func (w *words) parameters(t *testing.T, path string, op operation, headers []st
 	for _, name := range op.params {
 		if w.Parameters["query-"+name] != nil {
 			name = "query-" + name
+		}
+		if name == "sample" && op.name != "verify" { // it has another limit, and no default
+			name = "deployment-sample"
 		}
 		names = append(names, name)
 	}

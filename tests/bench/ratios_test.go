@@ -28,6 +28,7 @@ var questions = []struct {
 }{
 	{propagationName, reportPropagation},
 	{deploymentName, reportDeployment},
+	{sampleName, reportSample},
 	{deploymentAmongName, reportDeploymentAmong},
 	{additionName, reportAddition},
 	{memoryName, reportMemory},

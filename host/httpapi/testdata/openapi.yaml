@@ -398,6 +398,7 @@ parameters:
   rate: { in: query, description: "Maximum loads per second; the namespace's rate-limit also caps it", schema: { type: integer, minimum: 1, maximum: 10000, default: 100 } }
   settle: { in: query, description: How long an invalidation may take before a difference counts as stale; at most 10m, schema: { type: string, default: 2s } }
   repair: { in: query, description: Invalidate the stale entries, schema: { type: boolean, default: false } }
+  deployment-sample: { in: query, description: Maximum number of cached keys to load with both versions first, schema: { type: integer, minimum: 1, maximum: 1000 } }
   same: { in: query, description: Refuse the code if the sample finds a difference or compares nothing, schema: { type: boolean, default: false } }
   dry-run: { in: query, description: Run the checks without changing anything, schema: { type: boolean, default: false } }
   regions: { in: query, description: Also ask the other regions whether they run the live version, schema: { type: boolean, default: false } }
