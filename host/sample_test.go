@@ -46,7 +46,11 @@ func serveForSamples(t *testing.T, origin string) loggingInstance {
 	return loggingInstance{h, t}
 }
 
-const unusedOrigin = "http://127.0.0.1:1"
+func serveWithoutOrigin(t *testing.T) loggingInstance {
+	unused := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(unused.Close)
+	return serveForSamples(t, unused.URL)
+}
 
 type sampleCounts struct{ Sampled, Equal, Different, Volatile, Failed, Skipped, LostTags int }
 
@@ -115,7 +119,7 @@ func TestSampleFindsFaultsInOneKeyOfTwenty(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			i := serveForSamples(t, unusedOrigin)
+			i := serveWithoutOrigin(t)
 			i.send("http", "app", "POST u/deployments", engine.code(t, original), engine.contentType)
 			for n := range 1000 {
 				i.send("http", "app", fmt.Sprintf("GET u/keys/%c%d", "ftek"[min(n%20, 3)], n), "")
@@ -142,7 +146,7 @@ func TestSampleFindsFaultsInOneKeyOfTwenty(t *testing.T) {
 
 func TestSampleLeavesNoTrace(t *testing.T) {
 	t.Parallel()
-	i := serveForSamples(t, unusedOrigin)
+	i := serveWithoutOrigin(t)
 	// The live code fails on the keys that were written, so a sample could feed the backoff through either version.
 	i.send("http", "app", "POST u/deployments", `export function load(key) { if (key.startsWith("written")) throw new Error("down"); return "live" }`, scriptType)
 	for n := range 50 {
@@ -162,7 +166,7 @@ func TestSampleLeavesNoTrace(t *testing.T) {
 
 func TestSampleShowsOnlyCountsWithoutTheReadScope(t *testing.T) {
 	t.Parallel()
-	i := serveForSamples(t, unusedOrigin)
+	i := serveWithoutOrigin(t)
 	i.send("http", "app", "POST u/deployments", `export function load(key, ctx) { return ctx.value({ [key]: "private" }, { tags: [key] }) }`, scriptType)
 	i.send("http", "app", "GET u/keys/private-a", "")
 	i.send("http", "app", "GET u/keys/private-b", "")
@@ -221,7 +225,7 @@ func TestRollbackCancelsASample(t *testing.T) {
 
 func TestSampleAsksAHandlerForTheVisitorsHost(t *testing.T) {
 	t.Parallel()
-	i := serveForSamples(t, unusedOrigin)
+	i := serveWithoutOrigin(t)
 	const handler = `export default { fetch(request) {
 		const url = new URL(request.url), headers = { "Cache-Control": url.pathname === "/logout" ? "no-store" : "max-age=3600" }
 		return Response.json({ shop: url.host === "shop.example" ? %d : 0 }, { headers })
@@ -237,7 +241,7 @@ func TestSampleAsksAHandlerForTheVisitorsHost(t *testing.T) {
 
 func TestSampleVerdicts(t *testing.T) {
 	t.Parallel()
-	i := serveForSamples(t, unusedOrigin)
+	i := serveWithoutOrigin(t)
 	expect := func(query, value string, status int, text string) {
 		t.Helper()
 		if got := i.sample("app", query, "export const load = () => "+value, scriptType); got.Status != status || !strings.Contains(got.Body, text) {

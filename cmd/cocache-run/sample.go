@@ -9,8 +9,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/cocache/cocache/internal/wait"
 )
 
 // describeSample returns the lines for the member sample of a response, which may be absent.
@@ -45,8 +43,12 @@ func showSampleTime(ctx context.Context, terminal io.Writer) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var writer sync.WaitGroup
 	writer.Go(func() {
-		for began := time.Now(); ctx.Err() == nil; wait.Sleep(ctx, time.Second) {
+		for began := time.Now(); ctx.Err() == nil; {
 			_, _ = fmt.Fprintf(terminal, "%schecking for %v; the sample stops after 30s", clearLine, time.Since(began).Round(time.Second))
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Second):
+			}
 		}
 		_, _ = fmt.Fprint(terminal, clearLine)
 	})
