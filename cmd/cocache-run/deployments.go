@@ -51,6 +51,7 @@ type deployment struct {
 	Changed    *bool           `json:"changed,omitempty"`  // only in the response to an upload, and not from release 0.6.0
 	Warnings   []string        `json:"warnings,omitempty"` // only in the response to an upload
 	Trials     json.RawMessage `json:"trials,omitempty"`   // likewise
+	Sample     json.RawMessage `json:"sample,omitempty"`   // likewise
 }
 
 func (d deployment) code() string {

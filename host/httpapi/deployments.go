@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/deploy/trial"
 	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/cocache/cocache/internal/toplevel"
@@ -36,14 +38,16 @@ func deploymentOperations() map[string]operation {
 	return map[string]operation{
 		http.MethodGet: {name: "list-deployments", reads: true, params: []string{"regions"}, run: (*call).listDeployments,
 			scopes: []tenant.Scope{tenant.Deploy, tenant.Observe}},
-		http.MethodPost: {name: "deploy", params: []string{"if-changed", "message", "invalidate", trialParameter, "dry-run"}, run: (*call).deploy,
+		http.MethodPost: {name: "deploy", run: (*call).deploy,
+			params: []string{"if-changed", "message", "invalidate", trialParameter, "dry-run", "sample", "same", "rate"},
 			scopes: []tenant.Scope{tenant.Deploy}},
 	}
 }
 
 func rollbackOperations() map[string]operation {
 	return map[string]operation{
-		http.MethodPost: {name: "rollback", params: []string{"version", "message", "invalidate", trialParameter, "dry-run"}, run: (*call).rollback,
+		http.MethodPost: {name: "rollback", run: (*call).rollback,
+			params: []string{"version", "message", "invalidate", trialParameter, "dry-run", "sample", "same", "rate"},
 			scopes: []tenant.Scope{tenant.Deploy}},
 	}
 }
@@ -129,9 +133,12 @@ func (c *call) deploy() *problem.Problem {
 		return problem.InvalidRequest("the request body is empty; send the script or the module")
 	}
 	ctx, topLevel := toplevel.Request(c.Request.Context(), req.Namespace)
-	ctx, trials := trial.Request(ctx, c.client.Token().May(tenant.Read))
+	ctx, trials, refused := c.requestTrials(ctx)
+	if refused != nil {
+		return refused
+	}
 	d, err := c.deployments.Deploy(ctx, req, engine, code)
-	return c.deployed(req, deploymentResponse{d, append(topLevel.Warnings(), trials.Warnings...), trials.Results}, err)
+	return c.deployed(req, deploymentResponse{d, append(topLevel.Warnings(), trials.Warnings...), trials.Results, trials.Summary}, err)
 }
 
 // artifactLimit returns the size limit of an upload, and the refusal of a larger one. An uploaded
@@ -157,9 +164,12 @@ func (c *call) rollback() *problem.Problem {
 	if refused := c.noBody(); refused != nil {
 		return refused
 	}
-	ctx, trials := trial.Request(c.Request.Context(), c.client.Token().May(tenant.Read))
+	ctx, trials, refused := c.requestTrials(c.Request.Context())
+	if refused != nil {
+		return refused
+	}
 	d, err := c.deployments.Rollback(ctx, req, version)
-	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results}, err)
+	return c.deployed(req, deploymentResponse{d, trials.Warnings, trials.Results, trials.Summary}, err)
 }
 
 // versionParameter returns nil if the query has none.
@@ -191,10 +201,29 @@ func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem
 			return req, problem.InvalidRequest(fmt.Sprintf("a key to try exceeds limits.max-key-bytes = %d", limit))
 		}
 	}
+	req.HasSample = c.query.Has("sample")
 	if req.Invalidate, refused = c.booleanParameter("invalidate"); refused == nil {
 		req.DryRun, refused = c.booleanParameter("dry-run")
 	}
 	return req, refused
+}
+
+// requestTrials asks the check for a report, and for a sample if the query has one.
+func (c *call) requestTrials(ctx context.Context) (context.Context, *trial.Report, *problem.Problem) {
+	ctx, report := trial.Request(ctx, c.client.Token().May(tenant.Read))
+	if !c.query.Has("sample") && c.query.Get("same") != "true" {
+		return ctx, report, nil
+	}
+	if n, err := strconv.Atoi(c.query.Get("sample")); err != nil || n < 1 || n > trial.MaxSample {
+		return nil, nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d; same needs it", trial.MaxSample))
+	}
+	o, err := verify.ParseOptions(c.query)
+	if err != nil {
+		return nil, nil, problem.InvalidRequest(err.Error())
+	}
+	same, refused := c.booleanParameter("same")
+	report.Sample = &trial.Sample{Size: o.Sample, Rate: o.Rate, MaxScans: c.limits.MaxScansPerMinute, Same: same}
+	return ctx, report, refused
 }
 
 func (c *call) booleanParameter(name string) (bool, *problem.Problem) {
@@ -223,6 +252,7 @@ type deploymentResponse struct {
 	deploy.Deployment
 	Warnings []string       `json:"warnings,omitempty"`
 	Trials   []trial.Result `json:"trials,omitempty"`
+	Sample   *trial.Summary `json:"sample,omitempty"`
 }
 
 func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *problem.Problem {
@@ -231,6 +261,10 @@ func (c *call) deployed(req deploy.Request, d deploymentResponse, err error) *pr
 		refused := c.deploymentProblem(err)
 		if len(d.Trials) > 0 && errors.As(err, new(*deploy.CheckError)) {
 			refused.Trials, _ = json.Marshal(d.Trials) // only texts and numbers
+		}
+		if d.Sample != nil {
+			refused.Sample, _ = json.Marshal(d.Sample) // likewise
+			refused.Warnings = d.Warnings
 		}
 		return refused
 	}

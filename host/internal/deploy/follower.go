@@ -71,6 +71,8 @@ type state struct {
 	readAt     time.Duration // when the last read that Redis answered began
 	recordErr  error         // why the record in Redis cannot be used
 	activation activation
+
+	waitingRollbacks int // for the uploadSlot
 }
 
 // NewFollower returns a follower for a deployable namespace of cfg. One that is never started

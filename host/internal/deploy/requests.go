@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
@@ -36,6 +37,9 @@ type Request struct {
 	Try        []string // keys that must load before the code goes live
 	Invalidate bool
 	DryRun     bool // stop after the checks
+	HasSample  bool // the check is long, and a rollback cancels it
+
+	isRollback bool
 }
 
 // Status is a namespace's history and the state of its rollout.
@@ -88,6 +92,7 @@ func (m *Manager) Rollback(ctx context.Context, req Request, version *uint64) (D
 	if err := m.checkPlan(ctx, req, TenantJWT, OperatorToken); err != nil {
 		return Deployment{}, err
 	}
+	req.isRollback = true
 	return m.submit(ctx, req, func(ctx context.Context, f *Follower) (Release, error) {
 		if _, err := f.readForUpdate(ctx); err != nil {
 			return Release{}, err
@@ -192,19 +197,26 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 }
 
 func (f *Follower) submit(ctx context.Context, req Request, candidate func(context.Context, *Follower) (Release, error)) (Deployment, error) {
-	select { // one at a time, so that a rollback sees the deployment before it
-	case f.uploadSlot <- struct{}{}:
-		defer func() { <-f.uploadSlot }()
-	case <-ctx.Done():
-		return Deployment{}, context.Cause(ctx)
+	// One at a time, so that a rollback sees the deployment before it.
+	if err := f.takeUploadSlot(ctx, req.isRollback && !req.DryRun); err != nil {
+		return Deployment{}, err
 	}
+	defer func() { <-f.uploadSlot }()
 	release, err := candidate(ctx, f)
 	if err != nil {
 		return release.Deployment, err
 	}
-	switch err := f.runtime.Check(dryrun.With(ctx, req.DryRun), release, req.Try); {
-	case ctx.Err() != nil:
-		return Deployment{}, context.Cause(ctx)
+	checking := ctx
+	if req.HasSample {
+		var stop func()
+		checking, stop = f.watchSample(ctx)
+		defer stop()
+	}
+	switch err := f.runtime.Check(dryrun.With(checking, req.DryRun), release, req.Try); {
+	case checking.Err() != nil:
+		return Deployment{}, context.Cause(checking)
+	case errors.As(err, new(*problem.Problem)), errors.As(err, new(*UnavailableError)): // the sample could not be drawn
+		return Deployment{}, err
 	case errors.Is(err, loader.ErrHostResources):
 		return Deployment{}, &UnavailableError{err}
 	case errors.Is(err, ErrNotDeployable), isBusy(err):
