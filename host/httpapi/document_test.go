@@ -75,8 +75,10 @@ func (w *words) document(t *testing.T) object {
 			t.Errorf("the words are of an operation %s, which there is not", name)
 		}
 	}
-	w.Components["parameters"], w.Components["responses"] = w.Parameters, object{"Problem": w.Problem}
+	parameters := object{}
+	w.Components["parameters"], w.Components["responses"] = parameters, object{"ProblemResponse": w.Problem}
 	for name, p := range w.Parameters {
+		parameters[parameterKey(name)] = p
 		p["name"] = strings.TrimSuffix(name, "-b64")
 		if plain, ok := strings.CutPrefix(name, "query-"); ok { // the path has a parameter of that name too
 			p["name"] = plain
@@ -87,6 +89,36 @@ func (w *words) document(t *testing.T) object {
 	}
 	w.Document["paths"], w.Document["components"] = paths, w.Components
 	return w.Document
+}
+
+// parameterKey returns the key of a parameter under components. See TestComponentNamesAreDistinct.
+func parameterKey(name string) string {
+	if slices.Contains([]string{"Cocache-Position", "Cocache-Version", "name", "namespace", "ttl", "version"}, name) {
+		return name + "-parameter"
+	}
+	return name
+}
+
+// Generators name a type after each component, in one scope and without regard to case and punctuation.
+func TestComponentNamesAreDistinct(t *testing.T) {
+	var described struct{ Components map[string]object }
+	if err := json.Unmarshal(document, &described); err != nil {
+		t.Fatal(err)
+	}
+	punctuation := strings.NewReplacer("-", "", "_", "", ".", "")
+	owners := map[string]string{}
+	for section, components := range described.Components {
+		for key := range components {
+			name := strings.ToLower(punctuation.Replace(key))
+			if owners[name] != "" {
+				t.Errorf("%s and %s/%s would get the same type name; rename the newer one, or add a parameter to parameterKey", owners[name], section, key)
+			}
+			owners[name] = section + "/" + key
+		}
+	}
+	if len(owners) == 0 {
+		t.Error("the document has no components")
+	}
 }
 
 func (w *words) operation(t *testing.T, r target.Resource, path, method string, op operation) object {
@@ -123,7 +155,7 @@ func (w *words) operation(t *testing.T, r target.Resource, path, method string, 
 // answers are the operation's own and, for all else, a problem; HEAD has none of their
 // bodies.
 func answers(method string, own object) object {
-	all := object{"default": object{"$ref": "#/components/responses/Problem"}}
+	all := object{"default": object{"$ref": "#/components/responses/ProblemResponse"}}
 	for status, answer := range own {
 		answer := maps.Clone(answer.(object))
 		if method == "HEAD" {
@@ -170,7 +202,7 @@ func (w *words) parameters(t *testing.T, path string, op operation, headers []st
 		if w.Parameters[name] == nil {
 			t.Errorf("there are no words for the parameter %s", name)
 		}
-		all = append(all, object{"$ref": "#/components/parameters/" + name})
+		all = append(all, object{"$ref": "#/components/parameters/" + parameterKey(name)})
 	}
 	return all
 }
