@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -24,8 +25,9 @@ type apiClient struct {
 	json    bool // print responses as JSON
 }
 
-// newAPIClient reads the token. It sends nothing.
+// newAPIClient takes the address and the token from the flags, or else from the listener's variables. It sends nothing.
 func newAPIClient(l listener, address, tokenFile string, printJSON bool) (*apiClient, error) {
+	address = cmp.Or(address, os.Getenv(l.addressVariable), l.defaultAddress)
 	token := os.Getenv(l.tokenVariable)
 	if tokenFile != "" {
 		text, err := os.ReadFile(tokenFile)

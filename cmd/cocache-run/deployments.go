@@ -99,11 +99,12 @@ func (c *apiClient) deployments(ctx context.Context, namespace string) (status d
 
 type deploymentsCommand struct {
 	Namespace string `arg:"" help:"Namespace with loader.deployable."`
-	tenantAPI
+	tenantOrAdminAPI
 }
 
 // Run prints the history and the version on each instance.
 func (d deploymentsCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
+	d.fallBack(ctx, io, api, request{method: http.MethodGet, path: client.Namespace(d.Namespace) + "/deployments"})
 	status, err := api.deployments(ctx, d.Namespace)
 	if err != nil {
 		return err

@@ -102,6 +102,7 @@ var helpGroups = []struct {
 	}},
 	{"Commands for operators (manage tenants and stored data)", []commandHelp{
 		{"tenant list", "List the tenants", []string{"cocache-run tenant list"}},
+		{"tenant apply-all", "Apply or compare a directory of definitions", []string{"cocache-run tenant apply-all tenants --check"}},
 		{"tenant delete", "Delete a tenant with all its data", []string{"cocache-run tenant delete shop --drop-stores carts"}},
 		{"tenant export", "Write a backup of all tenants", []string{"cocache-run tenant export > tenants.backup"}},
 		{"tenant import", "Restore tenants from a backup", []string{"cocache-run tenant import tenants.backup --tenant shop"}},

@@ -2,14 +2,11 @@ package main
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"os"
+	"slices"
 	"strings"
-)
-
-// The defaults of --admin and --address.
-const (
-	defaultAdmin   = "unix:/run/cocache/admin.sock"
-	defaultAddress = "127.0.0.1:8080"
 )
 
 // listener is what differs between the two listeners that commands use.
@@ -17,6 +14,7 @@ type listener struct {
 	setting         string // in the service's configuration
 	flag            string
 	addressVariable string
+	defaultAddress  string
 	tokenVariable   string // a token is never an argument, because other users can see those
 	pathPrefix      string
 	badResponseExit int    // the exit code for a response that is not the service's
@@ -37,9 +35,9 @@ func (l listener) withHint(hint string) listener {
 
 var (
 	adminListener = listener{setting: "listen.admin", flag: "--admin", addressVariable: "COCACHE_ADMIN", tokenVariable: "COCACHE_ADMIN_TOKEN",
-		pathPrefix: "/admin/v1/", badResponseExit: exitUnavailable, moreHint: proxyNeedsAdmin}
+		defaultAddress: "unix:/run/cocache/admin.sock", pathPrefix: "/admin/v1/", badResponseExit: exitUnavailable, moreHint: proxyNeedsAdmin}
 	httpListener = listener{setting: "listen.http", flag: "--address", addressVariable: "COCACHE_ADDRESS", tokenVariable: "COCACHE_TOKEN",
-		pathPrefix: "/v1/", badResponseExit: exitFailed}
+		defaultAddress: "127.0.0.1:8080", pathPrefix: "/v1/", badResponseExit: exitFailed}
 )
 
 // inEnvironment reports whether one of the listener's variables is set.
@@ -65,7 +63,7 @@ func (p plane) connect() (*apiClient, error) {
 
 // tenantAPI has the flags of the commands that tenants run against the HTTP listener.
 type tenantAPI struct {
-	Address   string `env:"COCACHE_ADDRESS" aliases:"url" default:"127.0.0.1:8080" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default ${default})."`
+	Address   string `xor:"listener" aliases:"url" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
 	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN)."`
 	JSON      bool   `name:"json" help:"Print JSON."`
 }
@@ -74,21 +72,38 @@ func (t tenantAPI) connect() (*apiClient, error) {
 	return newAPIClient(httpListener, t.Address, t.TokenFile, t.JSON)
 }
 
-// tenantOrAdminAPI has the flags of the commands that use the HTTP listener unless they get --admin.
-// COCACHE_ADMIN has no effect, because scripts that have it rely on the HTTP listener for these commands.
+// tenantOrAdminAPI has the flags of the commands that both listeners serve, and that prefer the HTTP listener.
 type tenantOrAdminAPI struct {
-	Address   string `xor:"listener" aliases:"url" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
-	Admin     string `xor:"listener" placeholder:"ADDR" help:"Use the admin listener at this address instead, such as that of cocache-run proxy --admin."`
-	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN, or in COCACHE_ADMIN_TOKEN with --admin)."`
-	JSON      bool   `name:"json" help:"Print JSON."`
+	tenantAPI
+	Admin string `xor:"listener" placeholder:"ADDR" help:"Use the admin listener at this address instead, with the token in COCACHE_ADMIN_TOKEN."`
 }
 
 func (t tenantOrAdminAPI) connect() (*apiClient, error) {
 	if t.Admin != "" {
 		return plane{t.Admin, t.TokenFile, t.JSON}.connect()
 	}
-	address := cmp.Or(t.Address, os.Getenv(httpListener.addressVariable), defaultAddress)
-	return newAPIClient(httpListener.withHint(proxyNeedsAdmin), address, t.TokenFile, t.JSON)
+	return newAPIClient(httpListener.withHint(proxyNeedsAdmin), t.Address, t.TokenFile, t.JSON)
+}
+
+// fallBack moves a command that only reads to the admin listener, if only that one answers the probe.
+// It tries the HTTP listener first, because scripts that rely on it may also have the operator's variables.
+func (t tenantOrAdminAPI) fallBack(ctx context.Context, s *streams, api *apiClient, probe request) {
+	if cmp.Or(t.Address, t.Admin, t.TokenFile) != "" || os.Getenv(adminListener.tokenVariable) == "" {
+		return
+	}
+	_, err := api.call(ctx, probe, nil)
+	if err == nil || !slices.Contains([]string{"", "unauthorized", "forbidden", "namespace-not-found"}, problemCode(err)) {
+		return
+	}
+	other, err := newAPIClient(adminListener, "", "", t.JSON)
+	if err != nil {
+		return // the command reports the HTTP listener's error
+	}
+	if _, err := other.call(ctx, probe, nil); err == nil {
+		*api, *other = *other, *api
+		_, _ = fmt.Fprintln(s.err, "using the admin listener at", api.address)
+	}
+	other.client.Close()
 }
 
 // eitherAPI has the flags of the commands that tenants run against the HTTP listener, and operators
@@ -102,13 +117,13 @@ type eitherAPI struct {
 
 func (e eitherAPI) connect() (*apiClient, error) {
 	if e.forTenant() {
-		return newAPIClient(httpListener, cmp.Or(e.Address, os.Getenv(httpListener.addressVariable), defaultAddress), e.TokenFile, e.JSON)
+		return newAPIClient(httpListener, e.Address, e.TokenFile, e.JSON)
 	}
 	l := adminListener
 	if e.Admin == "" && httpListener.inEnvironment() {
 		l.otherListener = "to use the HTTP listener and COCACHE_TOKEN, pass --address, or unset COCACHE_ADMIN and COCACHE_ADMIN_TOKEN"
 	}
-	return newAPIClient(l, cmp.Or(e.Admin, os.Getenv(adminListener.addressVariable), defaultAdmin), e.TokenFile, e.JSON)
+	return newAPIClient(l, e.Admin, e.TokenFile, e.JSON)
 }
 
 // sharedAdminAPI is eitherAPI for the commands that use the admin API, which the HTTP listener can serve to tenants.
@@ -131,6 +146,6 @@ func (e eitherAPI) forTenant() bool {
 	if adminListener.inEnvironment() || !httpListener.inEnvironment() {
 		return false
 	}
-	_, err := os.Stat(strings.TrimPrefix(defaultAdmin, "unix:"))
+	_, err := os.Stat(strings.TrimPrefix(adminListener.defaultAddress, "unix:"))
 	return err != nil
 }

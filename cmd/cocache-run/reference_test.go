@@ -14,15 +14,27 @@ import (
 const referenceIntroduction = `
 This page lists the commands of ~cocache-run~. ~cocache-run COMMAND --help~ prints the same text.
 
-Commands with ~--address~ use the HTTP listener and the token in ~COCACHE_TOKEN~. Commands with ~--admin~ use the
-admin listener and the token in ~COCACHE_ADMIN_TOKEN~. A token is never an argument, because other users of the
-machine can see arguments. Put ~--~ before a key or a value that starts with a dash.
+A command takes its address from a flag or else from a variable, and its token from ~--token-file~ or else from the same listener's variable:
+
+| Listener | Flag | Address | Token |
+|---|---|---|---|
+| HTTP | ~--address~ | ~COCACHE_ADDRESS~ | ~COCACHE_TOKEN~ |
+| Admin | ~--admin~ | ~COCACHE_ADMIN~ | ~COCACHE_ADMIN_TOKEN~ |
+
+If a command has both flags and gets neither, it uses its usual listener, unless the shell is set up only for the other one:
+
+- Commands with the [flags for either listener](#flags-for-either-listener) use the admin listener, unless only the HTTP listener's variables are set.
+- ~tail~ and ~deployments~ use the HTTP listener. If that is unreachable or refuses the token, they try the admin listener with ~COCACHE_ADMIN_TOKEN~, and say so.
+- ~invalidate~ changes data, so it uses the admin listener only with ~--admin~.
+
+A token is never an argument, because other users of the machine can see arguments. Put ~--~ before a key or a value that starts with a dash.
 
 | Exit code | Meaning |
 |---|---|
 | 0 | Success. |
 | 1 | The command failed, or found nothing. |
 | 2 | The command line is invalid. |
+| 3 | ~--check~ found a difference. |
 | 69 | A service that the command needs cannot be reached. After a shutdown, it means that [queued invalidations](redis.md#queued-invalidations) are saved but not delivered. |
 | 78 | The configuration is invalid. |
 | 128 + n | The signal n ended the command. |
@@ -34,10 +46,10 @@ var sharedFlags = []struct {
 	title string
 	flags any
 }{
+	{"flags for an optional admin listener", new(tenantOrAdminAPI)},
 	{"HTTP listener flags", new(tenantAPI)},
 	{"admin listener flags", new(plane)},
 	{"flags for either listener", new(eitherAPI)},
-	{"flags for an optional admin listener", new(tenantOrAdminAPI)},
 	{"loader flags", new(grants)},
 	{"loader access flags", new(supplied)},
 }

@@ -20,6 +20,7 @@ const (
 	exitOK          = 0
 	exitFailed      = 1
 	exitUsage       = 2
+	exitDiffers     = 3  // --check has found a difference
 	exitUnavailable = 69 // a service that is needed cannot be reached
 	exitConfig      = 78 // the configuration is refused: do not restart
 )
@@ -129,7 +130,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		if err != nil {
 			return ended(stderr, parsed, err)
 		}
-		defer api.client.Close()
+		defer func() { api.client.Close() }() // fallBack may replace the client
 		parsed.Bind(api)
 	}
 	io := &streams{stdin, stdout, stderr}

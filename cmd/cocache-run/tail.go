@@ -36,6 +36,7 @@ type logPage struct {
 
 // Run polls the log. Once the first request has succeeded, it outlasts restarts and Redis outages.
 func (t *tail) Run(ctx context.Context, s *streams, api *apiClient) error {
+	t.fallBack(ctx, s, api, request{method: http.MethodGet, path: client.Namespace(t.Namespace) + "/logs", query: url.Values{"limit": {"1"}}})
 	query := url.Values{"limit": {wholeLog}}
 	for failing := false; ; {
 		var page logPage

@@ -19,22 +19,30 @@ import (
 
 type tenantList struct{ plane }
 
-// Run reads all pages of the list.
-func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
-	all := []json.RawMessage{}
+// listTenants reads all pages of the list of tenants.
+func listTenants[T any](ctx context.Context, api *apiClient) ([]T, error) {
+	all := []T{}
 	for query := (url.Values{"limit": {"1000"}}); ; {
 		var page struct {
-			Tenants []json.RawMessage
+			Tenants []T
 			Next    string
 		}
 		if _, err := api.call(ctx, request{method: http.MethodGet, path: "tenants", query: query}, &page); err != nil {
-			return err
+			return nil, err
 		}
 		all = append(all, page.Tenants...)
 		if page.Next == "" {
-			break
+			return all, nil
 		}
 		query.Set("after", page.Next)
+	}
+}
+
+// Run prints the list.
+func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
+	all, err := listTenants[json.RawMessage](ctx, api)
+	if err != nil {
+		return err
 	}
 	if l.JSON {
 		return writeJSON(s.out, map[string]any{"tenants": all})

@@ -22,15 +22,16 @@ import (
 
 // tenantCommands use the tenant API, which is a part of the admin API.
 type tenantCommands struct {
-	Apply  tenantApply  `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance serves it."`
-	List   tenantList   `cmd:"" help:"List the tenants."`
-	Get    tenantGet    `cmd:"" help:"Print a tenant's definition, tokens and rollout as JSON, which apply accepts."`
-	Usage  tenantUsage  `cmd:"" help:"Show a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also sees deleted tenants."`
-	Delete tenantDelete `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
-	Export tenantExport `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
-	Import tenantImport `cmd:"" help:"Restore the tenants of a backup that do not exist."`
-	Wait   tenantWait   `cmd:"" help:"Wait until every region has a tenant's latest change, which may be its deletion."`
-	Adopt  tenantAdopt  `cmd:"" help:"In a follower, put a tenant of its own under the home region, or dismiss a tenant's unsent changes."`
+	Apply    tenantApply    `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance serves it."`
+	ApplyAll tenantApplyAll `cmd:"" help:"Apply or compare every definition in a directory, and list the tenants without a file. It deletes no tenant."`
+	List     tenantList     `cmd:"" help:"List the tenants."`
+	Get      tenantGet      `cmd:"" help:"Print a tenant's definition, tokens and rollout as JSON, which apply accepts."`
+	Usage    tenantUsage    `cmd:"" help:"Show a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also sees deleted tenants."`
+	Delete   tenantDelete   `cmd:"" help:"Delete a tenant with all its data, code, logs, tokens and secrets."`
+	Export   tenantExport   `cmd:"" help:"Write a backup of all tenants to standard output. Secrets stay encrypted under deploy.key."`
+	Import   tenantImport   `cmd:"" help:"Restore the tenants of a backup that do not exist."`
+	Wait     tenantWait     `cmd:"" help:"Wait until every region has a tenant's latest change, which may be its deletion."`
+	Adopt    tenantAdopt    `cmd:"" help:"In a follower, put a tenant of its own under the home region, or dismiss a tenant's unsent changes."`
 
 	DiscardUnreadable tenantDiscard `cmd:"" help:"Remove stored tenant records that have another deploy.key or an unknown format."`
 }
@@ -51,6 +52,7 @@ func (t oneTenant) path(below ...string) string {
 
 // tenantState has the parts of the API's responses that the commands use.
 type tenantState struct {
+	Name      string          `json:"name"`
 	Version   uint64          `json:"version"`
 	Changed   bool            `json:"changed"`
 	Deleting  bool            `json:"deleting"`
@@ -118,16 +120,23 @@ func openInput(name string, s *streams) (io.ReadCloser, error) {
 
 type tenantApply struct {
 	oneTenant
-	File       string        `arg:"" help:"File with plan, namespaces and routes, or - for standard input."`
-	DryRun     bool          `help:"Check the definition without applying it."`
-	IfMatch    string        `placeholder:"ETAG" help:"Apply only if the tenant still has this etag, as printed by tenant get."`
-	DropStores []string      `placeholder:"NAME" help:"Confirm the deletion of these stores and caches with deployed code, which the definition no longer has."`
-	Wait       time.Duration `default:"1m" help:"How long to wait for all instances; 0 does not wait."`
+	File       string   `arg:"" help:"File with plan, namespaces and routes, or - for standard input."`
+	IfMatch    string   `placeholder:"ETAG" help:"Apply only if the tenant still has this etag, as printed by tenant get."`
+	DropStores []string `placeholder:"NAME" help:"Confirm the deletion of these stores and caches with deployed code, which the definition no longer has."`
+	applyFlags
+}
+
+// applyFlags are shared by tenant apply and tenant apply-all.
+type applyFlags struct {
+	DryRun bool          `help:"Check the definition and list the fields that would change, without applying it."`
+	Check  bool          `help:"Like --dry-run, but exit with 3 if there is a difference."`
+	Wait   time.Duration `default:"1m" help:"How long to wait for all instances; 0 does not wait."`
 	regionFlags
 }
 
 // Run sends the definition and follows its rollout.
 func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error {
+	a.DryRun = a.DryRun || a.Check
 	text, state, err := a.put(ctx, s, api)
 	if err != nil {
 		return err
@@ -150,7 +159,18 @@ func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if len(state.Purging) > 0 && !a.DryRun {
 		outcome += "; the data of " + strings.Join(state.Purging, ", ") + " is being deleted in the background"
 	}
-	if err := api.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome)); err != nil || a.DryRun {
+	if a.DryRun && state.Changed && !api.json {
+		changes, err := a.describeChanges(ctx, api, text)
+		if err != nil {
+			return fmt.Errorf("the definition is valid, but the stored one cannot be read for comparison: %w", err)
+		}
+		outcome += changes
+	}
+	err = api.show(s, text, escapeControls("tenant "+a.Tenant+": "+outcome))
+	if err == nil && a.Check && state.Changed {
+		return errDiffers
+	}
+	if err != nil || a.DryRun {
 		return err
 	}
 	if a.Wait != 0 {
@@ -177,7 +197,7 @@ func (a tenantApply) put(ctx context.Context, s *streams, api *apiClient) (text 
 	text, err = api.call(ctx, request{method: http.MethodPut, path: a.path(), query: query, header: ifMatch(a.IfMatch), body: body}, &state)
 	switch p, ok := errors.AsType[*client.Problem](err); {
 	case ok && p.Code == "confirmation-required":
-		err = fmt.Errorf("%w; with this command, name them in --drop-stores", err)
+		err = fmt.Errorf("%w; with tenant apply, name them in --drop-stores", err)
 	case ok && p.Code == "invalid-definition":
 		for i := range p.Errors {
 			p.Errors[i].File = a.File

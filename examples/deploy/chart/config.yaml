@@ -14,7 +14,7 @@ redis:
 
 auth:
   tokens:
-    operator: { sha256: ["${OPERATOR_TOKEN_SHA256}"], scopes: [admin] }
+    operator: { sha256: ["${OPERATOR_TOKEN_SHA256}"], scopes: [admin, deploy], namespaces: "*" } # deploy allows rollbacks
     monitoring: { sha256: ["${MONITORING_TOKEN_SHA256}"], scopes: [observe] }
 
 deploy:

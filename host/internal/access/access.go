@@ -170,7 +170,11 @@ func (r *Request[N]) Sees(name string) bool {
 // version for the same name.
 func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string) (none N, _ *problem.Problem) {
 	if name == "" || !r.Sees(name) {
-		return none, problem.NoNamespace()
+		refused := problem.NoNamespace()
+		if t := r.token; t != nil && t.Tenant == "" && len(t.Namespaces) == 0 && !r.Operator { // the same for every name
+			refused.Detail = "the token lists no namespaces; use the admin listener, or add namespaces to the token"
+		}
+		return none, refused
 	}
 	if r.first.name == name {
 		r.latest = r.first.handle

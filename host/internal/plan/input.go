@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/internal/textfile"
 )
 
@@ -33,6 +34,18 @@ func Parse(body []byte, faults *document.Faults) *document.Node {
 	}
 	walk(root, func(n *document.Node) { n.Literal = true })
 	return root
+}
+
+// Unexpanded returns a warning for each value with a ${…} that a configuration file would substitute.
+// Scripts are exempt, because JavaScript has the same syntax.
+func Unexpanded(definition *document.Node) []document.Fault {
+	r := field.NewReader(nil)
+	walk(definition, func(n *document.Node) {
+		if names := field.References(n.Text); len(names) > 0 && !strings.HasSuffix(n.Path, ".js.inline") {
+			r.Warn(n, "%.80s is plain text in a definition; substitute it before you apply the file, or use a secret", names[0])
+		}
+	})
+	return r.Warnings.List()
 }
 
 // jsonParser converts valid JSON to nodes, so the decoder returns no errors.

@@ -3,10 +3,12 @@ package tenants
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
@@ -16,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/internal/region/homeregion"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/jsondiff"
 	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
@@ -168,6 +171,9 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 		attrs = []any{"tenant", c.tenant, "name", c.subject}
 	}
 	if written && (refused == nil || refused.OutcomeUnknown != nil) {
+		if c.action == "update" {
+			attrs = append(attrs, "changed", changedFields(before, r))
+		}
 		m.audit(c.caller, c.action, refused == nil, attrs...)
 		refused = cmp.Or(refused, m.finish(ctx))
 	}
@@ -235,6 +241,24 @@ func (m *Manager) audit(c Caller, action string, confirmed bool, attrs ...any) {
 		message = "tenant may have changed"
 	}
 	m.opts.Log.Info(message, append([]any{"action", action, "by", c.Name, "from", c.Address}, attrs...)...)
+}
+
+// changedFields names the fields in which two definitions differ, without their values.
+func changedFields(before, after catalog.Record) string {
+	const maxFields = 20
+	decode := func(r catalog.Record) map[string]any {
+		fields := map[string]any{"plan": r.Plan}
+		_ = json.Unmarshal(r.Definition, &fields) // it is valid
+		return fields
+	}
+	var paths []string
+	for d := range jsondiff.Compare(decode(before), decode(after)) {
+		paths = append(paths, fmt.Sprintf("%.200s", d.Path))
+	}
+	if more := len(paths) - maxFields; more > 0 {
+		paths = append(paths[:maxFields], fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(paths, ", ")
 }
 
 // countChange applies the plan's limit on the tenant's own changes. Every instance reads each change,

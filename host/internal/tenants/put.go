@@ -244,6 +244,7 @@ func (m *Manager) propose(cfg *config.Config, c Caller, name string, before cata
 	next.own = cfg.ReadTenant(plan.Screen{Plan: p, Reader: r, Tenant: name, Strict: true}, definition, secrets)
 	next.derive()
 	next.warnings = catalog.FaultsOf(slices.DeleteFunc(r.Warnings.List(), func(w config.Fault) bool { return w.Line == 0 || strings.HasSuffix(w.Path, ".value") }))
+	next.warnings = append(next.warnings, catalog.FaultsOf(plan.Unexpanded(definition))...)
 	return nil
 }
 
