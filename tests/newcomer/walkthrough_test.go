@@ -95,6 +95,11 @@ func prepare(t *testing.T, dir string, example *exampleProject, needs []string) 
 			setup += "redis-server --bind 127.0.0.1 --port 6379 --save '' # in its own terminal\n"
 		case "postgres":
 			env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
+		case "cosign":
+			prereq.Program(t, "cosign", "install tests/newcomer/environment.yaml with micromamba")
+			// Requests to loopback bypass the proxy. Any other, such as one to Sigstore, fails the test.
+			proxy := "http://" + decoy.Address(t)
+			env = append(env, "HTTP_PROXY="+proxy, "HTTPS_PROXY="+proxy, "NO_PROXY=", "no_proxy=", "DOCKER_CONFIG="+t.TempDir(), "TUF_ROOT="+t.TempDir())
 		default:
 			if provide := libraries[need]; provide != nil {
 				provide(t, dir)
