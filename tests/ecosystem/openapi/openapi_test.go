@@ -5,8 +5,14 @@ import (
 	"os"
 	"testing"
 
+	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
+
+func TestMain(m *testing.M) {
+	prereq.Suite("system")
+	m.Run()
+}
 
 const config = `version: 1
 listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" } }
