@@ -91,17 +91,13 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
-// The manual would otherwise grow with every feature. Generated pages do not count.
-func TestManualStaysShort(t *testing.T) {
-	words := map[string]int{}
+// A longer page has several subjects. Generated pages do not count.
+func TestPagesStayShort(t *testing.T) {
+	limits := map[string]int{"guides": 2_500, "reference": 5_000}
 	for _, page := range pages(t) {
-		if text := servicetest.ReadFile(t, root+"/docs/"+page); !strings.Contains(text, manual.Notice) {
-			words[filepath.Dir(page)] += len(strings.Fields(text))
-		}
-	}
-	for part, limit := range map[string]int{"guides": 25_000, "reference": 47_000} {
-		if words[part] == 0 || words[part] > limit {
-			t.Errorf("docs/%s has %d words; the limit is %d", part, words[part], limit)
+		text, limit := servicetest.ReadFile(t, root+"/docs/"+page), limits[filepath.Dir(page)]
+		if words := len(strings.Fields(text)); limit > 0 && words > limit && !strings.Contains(text, manual.Notice) {
+			t.Errorf("docs/%s has %d words; the limit is %d", page, words, limit)
 		}
 	}
 }

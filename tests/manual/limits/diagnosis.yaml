@@ -72,9 +72,8 @@ limits:
     scope: request
     beyond: Further ones are only counted.
   - name: Size of a JSON value in which `verify` ignores the order of members
-    value: 1 MiB
-    source: host/internal/verify/digest.go
-    text: policy.JSON && len(value) <= 1<<20
+    constant: host/internal/verify.maxDecodedJSON
+    unit: bytes
     scope: entry
     beyond: The bytes are compared.
   - name: Size of a msgpack value in which `verify` ignores the order of members
