@@ -68,7 +68,7 @@ func (p *Proxy) findOwnInMemory(ctx context.Context, r *httploader.Request, m *m
 }
 
 // chooseSlot sets m to the slot that has the request's variant in Redis, or else to one where that can be loaded. It
-// wantsExpired all of them first, because a load into a free slot would hide the expired variant in a later one.
+// examines all of them first, because a load into a free slot would hide the expired variant in a later one.
 // If it reports false, m has the verdict.
 func (p *Proxy) chooseSlot(ctx context.Context, r *httploader.Request, want cache.Want, m *match, tried []string) bool {
 	if mayLoad := !want.Held && !m.readOnly; mayLoad && m.client != nil && !m.client.noteVariant(m.index) {
