@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -25,9 +24,8 @@ type apiClient struct {
 	json    bool // print responses as JSON
 }
 
-// newAPIClient takes the address and the token from the flags, or else from the listener's variables. It sends nothing.
+// newAPIClient reads the token. It sends nothing.
 func newAPIClient(l listener, address, tokenFile string, printJSON bool) (*apiClient, error) {
-	address = cmp.Or(address, os.Getenv(l.addressVariable), l.defaultAddress)
 	token := os.Getenv(l.tokenVariable)
 	if tokenFile != "" {
 		text, err := os.ReadFile(tokenFile)

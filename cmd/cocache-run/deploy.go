@@ -194,7 +194,7 @@ func (f rolloutFlags) discardCommand(namespace string, version uint64) string {
 // command returns a command line for the same service and token as this one.
 func (f rolloutFlags) command(name, namespace string, args ...string) string {
 	command := strings.Join(append([]string{"cocache-run", name, shellWord(namespace)}, args...), " ")
-	if f.Address != "" && f.Address != cmp.Or(os.Getenv(httpListener.addressVariable), httpListener.defaultAddress) {
+	if f.Address != httpListener.addressOr("") {
 		command += " --address " + shellWord(f.Address)
 	}
 	if f.AllRegions {

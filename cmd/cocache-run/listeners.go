@@ -33,6 +33,11 @@ func (l listener) withHint(hint string) listener {
 	return l
 }
 
+// addressOr returns the address in a flag, or else that of the listener's variable, or else the default.
+func (l listener) addressOr(flag string) string {
+	return cmp.Or(flag, os.Getenv(l.addressVariable), l.defaultAddress)
+}
+
 var (
 	adminListener = listener{setting: "listen.admin", flag: "--admin", addressVariable: "COCACHE_ADMIN", tokenVariable: "COCACHE_ADMIN_TOKEN",
 		defaultAddress: "unix:/run/cocache/admin.sock", pathPrefix: "/admin/v1/", badResponseExit: exitUnavailable, moreHint: proxyNeedsAdmin}
@@ -63,7 +68,7 @@ func (p plane) connect() (*apiClient, error) {
 
 // tenantAPI has the flags of the commands that tenants run against the HTTP listener.
 type tenantAPI struct {
-	Address   string `xor:"listener" aliases:"url" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
+	Address   string `env:"COCACHE_ADDRESS" aliases:"url" default:"127.0.0.1:8080" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default ${default})."`
 	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN)."`
 	JSON      bool   `name:"json" help:"Print JSON."`
 }
@@ -74,15 +79,17 @@ func (t tenantAPI) connect() (*apiClient, error) {
 
 // tenantOrAdminAPI has the flags of the commands that both listeners serve, and that prefer the HTTP listener.
 type tenantOrAdminAPI struct {
-	tenantAPI
-	Admin string `xor:"listener" placeholder:"ADDR" help:"Use the admin listener at this address instead, with the token in COCACHE_ADMIN_TOKEN."`
+	Address   string `xor:"listener" aliases:"url" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
+	Admin     string `xor:"listener" placeholder:"ADDR" help:"Use the admin listener at this address instead, such as that of cocache-run proxy --admin."`
+	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN, or in COCACHE_ADMIN_TOKEN with --admin)."`
+	JSON      bool   `name:"json" help:"Print JSON."`
 }
 
 func (t tenantOrAdminAPI) connect() (*apiClient, error) {
 	if t.Admin != "" {
 		return plane{t.Admin, t.TokenFile, t.JSON}.connect()
 	}
-	return newAPIClient(httpListener.withHint(proxyNeedsAdmin), t.Address, t.TokenFile, t.JSON)
+	return newAPIClient(httpListener.withHint(proxyNeedsAdmin), httpListener.addressOr(t.Address), t.TokenFile, t.JSON)
 }
 
 // fallBack moves a command that only reads to the admin listener, if only that one answers the probe.
@@ -95,7 +102,7 @@ func (t tenantOrAdminAPI) fallBack(ctx context.Context, s *streams, api *apiClie
 	if err == nil || !slices.Contains([]string{"", "unauthorized", "forbidden", "namespace-not-found"}, problemCode(err)) {
 		return
 	}
-	other, err := newAPIClient(adminListener, "", "", t.JSON)
+	other, err := newAPIClient(adminListener, adminListener.addressOr(""), "", t.JSON)
 	if err != nil {
 		return // the command reports the HTTP listener's error
 	}
@@ -117,13 +124,13 @@ type eitherAPI struct {
 
 func (e eitherAPI) connect() (*apiClient, error) {
 	if e.forTenant() {
-		return newAPIClient(httpListener, e.Address, e.TokenFile, e.JSON)
+		return newAPIClient(httpListener, httpListener.addressOr(e.Address), e.TokenFile, e.JSON)
 	}
 	l := adminListener
 	if e.Admin == "" && httpListener.inEnvironment() {
 		l.otherListener = "to use the HTTP listener and COCACHE_TOKEN, pass --address, or unset COCACHE_ADMIN and COCACHE_ADMIN_TOKEN"
 	}
-	return newAPIClient(l, e.Admin, e.TokenFile, e.JSON)
+	return newAPIClient(l, l.addressOr(e.Admin), e.TokenFile, e.JSON)
 }
 
 // sharedAdminAPI is eitherAPI for the commands that use the admin API, which the HTTP listener can serve to tenants.

@@ -151,7 +151,7 @@ func (a tenantApply) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if !state.Changed {
 		outcome = "no changes"
 	} else if a.DryRun {
-		outcome = "valid; not applied because of --dry-run"
+		outcome = "valid; not applied because of " + word(a.Check, "--check", "--dry-run")
 	}
 	if len(state.Dropped) > 0 {
 		outcome += word(a.DryRun, "; would remove ", "; removed ") + strings.Join(state.Dropped, ", ")

@@ -201,7 +201,7 @@ func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem
 			return req, problem.InvalidRequest(fmt.Sprintf("a key to try exceeds limits.max-key-bytes = %d", limit))
 		}
 	}
-	req.HasSample = c.query.Has("sample")
+	req.HasSample, req.IsDraining = c.query.Has("sample"), c.draining
 	if req.Invalidate, refused = c.booleanParameter("invalidate"); refused == nil {
 		req.DryRun, refused = c.booleanParameter("dry-run")
 	}
@@ -211,11 +211,11 @@ func (c *call) deploymentRequest() (req deploy.Request, refused *problem.Problem
 // requestTrials asks the check for a report, and for a sample if the query has one.
 func (c *call) requestTrials(ctx context.Context) (context.Context, *trial.Report, *problem.Problem) {
 	ctx, report := trial.Request(ctx, c.client.Token().May(tenant.Read))
-	if !c.query.Has("sample") && c.query.Get("same") != "true" {
+	if !c.query.Has("sample") && c.query.Get("same") != "true" && !c.query.Has("rate") {
 		return ctx, report, nil
 	}
 	if n, err := strconv.Atoi(c.query.Get("sample")); err != nil || n < 1 || n > trial.MaxSample {
-		return nil, nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d; same needs it", trial.MaxSample))
+		return nil, nil, problem.InvalidRequest(fmt.Sprintf("sample must be a whole number from 1 to %d; same and rate need it", trial.MaxSample))
 	}
 	o, err := verify.ParseOptions(c.query)
 	if err != nil {

@@ -79,7 +79,7 @@ func readSampledKey(t *testing.T, client *http.Client, base string, n int) {
 		t.Error(err)
 		return
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	if body, err := io.ReadAll(response.Body); err != nil || response.StatusCode != http.StatusOK {
 		t.Errorf("read %d: %s, %v", n, body, err)
 	}

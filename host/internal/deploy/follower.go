@@ -47,6 +47,7 @@ type Follower struct {
 	watch        watch
 	uploadSlot   chan struct{}
 	attempts     rateLimiter
+	rollbacks    rateLimiter
 	recordNotice notice.Notice
 	diskNotice   notice.Notice
 

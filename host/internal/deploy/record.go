@@ -89,15 +89,18 @@ func Includes(history []Deployment, d Deployment) bool {
 	return older.SHA256 == d.SHA256 && !d.Time.Before(older.Time) && !d.Time.After(newer.Time)
 }
 
-// checkChange returns ErrUnchanged if the code is live, and ErrRolledBack if a rollback ended its last use.
+// checkChange returns ErrUnchanged if the code is live, and ErrRolledBack if a rollback has ended or gone back past its last use.
 func (r record) checkChange(sum string) error {
-	switch i := slices.IndexFunc(r.History, func(d Deployment) bool { return d.SHA256 == sum }); {
-	case i == 0:
+	i := slices.IndexFunc(r.History, func(d Deployment) bool { return d.SHA256 == sum })
+	if i == 0 {
 		return ErrUnchanged
-	case i > 0 && r.History[i-1].RollbackTo != nil:
-		rollback := r.History[i-1]
-		return fmt.Errorf("%w: it was version %d, which the rollback in version %d replaced at %s; deploy corrected code, or omit if-changed to restore it",
-			ErrRolledBack, r.History[i].Version, rollback.Version, rollback.Time.Format(time.RFC3339))
+	}
+	for later, d := range slices.Backward(r.History[:max(i, 0)]) {
+		replacedCode := d.RollbackTo != nil && d.SHA256 != r.History[later+1].SHA256
+		if last := r.History[i].Version; replacedCode && (later == i-1 || *d.RollbackTo < last) {
+			return fmt.Errorf("%w: it was version %d, which the rollback in version %d replaced at %s; deploy corrected code, or omit if-changed to restore it",
+				ErrRolledBack, last, d.Version, d.Time.Format(time.RFC3339))
+		}
 	}
 	return nil
 }

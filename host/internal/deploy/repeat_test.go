@@ -205,3 +205,16 @@ func TestBusyServiceRejectsNoCode(t *testing.T) {
 		}
 	}
 }
+
+func TestRollbackGuardsTheVersionsThatItSkips(t *testing.T) {
+	var r record
+	for _, code := range "abcd" {
+		r = r.with(Deployment{SHA256: string(code)}, 10)
+	}
+	r = r.with(Deployment{SHA256: "b", RollbackTo: new(uint64(2))}, 10)
+	for code, want := range map[string]error{"a": nil, "b": ErrUnchanged, "c": ErrRolledBack, "d": ErrRolledBack, "e": nil} {
+		if err := r.checkChange(code); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", code, err, want)
+		}
+	}
+}

@@ -38,6 +38,8 @@ type Request struct {
 	Invalidate bool
 	DryRun     bool // stop after the checks
 	HasSample  bool // the check is long, and a rollback cancels it
+	// IsDraining reports that the instance is shutting down, which cancels a sample. It may be nil.
+	IsDraining func() bool
 
 	isRollback bool
 }
@@ -164,7 +166,11 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 	if refused := homeregion.Refuse(*m.region.Load()); refused != nil && !req.DryRun {
 		return Deployment{}, refused
 	}
-	if err := f.attempts.take(f.settings.Load().MaxPerMinute); err != nil {
+	attempts := &f.attempts
+	if req.isRollback { // a busy pipeline must not use up the way back
+		attempts = &f.rollbacks
+	}
+	if err := attempts.take(f.settings.Load().MaxPerMinute); err != nil {
 		m.counters.attempt(outcomeLimited)
 		return Deployment{}, err
 	}
@@ -198,7 +204,7 @@ func (m *Manager) submit(ctx context.Context, req Request, candidate func(contex
 
 func (f *Follower) submit(ctx context.Context, req Request, candidate func(context.Context, *Follower) (Release, error)) (Deployment, error) {
 	// One at a time, so that a rollback sees the deployment before it.
-	if err := f.takeUploadSlot(ctx, req.isRollback && !req.DryRun); err != nil {
+	if err := f.takeUploadSlot(ctx, req); err != nil {
 		return Deployment{}, err
 	}
 	defer func() { <-f.uploadSlot }()
@@ -209,7 +215,7 @@ func (f *Follower) submit(ctx context.Context, req Request, candidate func(conte
 	checking := ctx
 	if req.HasSample {
 		var stop func()
-		checking, stop = f.watchSample(ctx)
+		checking, stop = f.watchSample(ctx, req)
 		defer stop()
 	}
 	switch err := f.runtime.Check(dryrun.With(checking, req.DryRun), release, req.Try); {

@@ -6,7 +6,7 @@ limits:
     unit: bytes
     scope: request
     beyond: 413 `artifact-too-large`. A script also has [its own limit](#javascript-loaders).
-  - name: Attempts per minute, including failed ones and dry runs
+  - name: Deployments per minute, and separately rollbacks, including failed ones and dry runs
     field: deploy.max-per-minute
     scope: namespace on an instance
     beyond: 429 `rate-limited`

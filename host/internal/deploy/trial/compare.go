@@ -3,13 +3,16 @@ package trial
 // This file compares two answers for the same key.
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/internal/jsondiff"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/units"
 )
 
 // Beyond these limits, two values differ as a whole.
@@ -57,7 +60,17 @@ func differences(a, b map[string]any) []string {
 		return []string{"status"}
 	}
 	parts := []string{"value", "headers", "tags", "ttl", "version"}
-	return slices.DeleteFunc(parts, func(part string) bool { return reflect.DeepEqual(a[part], b[part]) })
+	return slices.DeleteFunc(parts, func(part string) bool {
+		return reflect.DeepEqual(a[part], b[part]) || part == "ttl" && haveNearTTLs(a, b)
+	})
+}
+
+// haveNearTTLs reports whether the TTLs of two HTTP responses may differ only by their ages, which a Date rounds to seconds.
+func haveNearTTLs(a, b map[string]any) bool {
+	_, isResponse := a["status"].(int)
+	first, firstErr := units.ParseDuration(fmt.Sprint(a["ttl"]))
+	second, secondErr := units.ParseDuration(fmt.Sprint(b["ttl"]))
+	return isResponse && firstErr == nil && secondErr == nil && (first-second).Abs() < 2*time.Second
 }
 
 // changes are the differences between two documents, by part and JSON Pointer, as in value/name.

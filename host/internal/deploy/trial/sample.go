@@ -22,6 +22,8 @@ const (
 	// MaxSample is the number of keys that a request may ask for.
 	MaxSample     = 1000
 	maxSampleTime = 30 * time.Second // for starting keys
+	finishTime    = 5 * time.Second  // for the keys that have started by then
+	maxAttempts   = 3                // of the new code, because the origin may fail now and then
 	maxPaths      = 100
 	maxExamples   = 5
 )
@@ -79,13 +81,17 @@ func (r *Report) RunSample(ctx context.Context, p policy.Policy, candidate loade
 	rand.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] }) // the time may not suffice for all
 	starting, cancel := context.WithTimeout(ctx, maxSampleTime)
 	defer cancel()
+	loading, cancelLoads := context.WithTimeout(ctx, maxSampleTime+finishTime)
+	defer cancelLoads()
 	summary := &Summary{OfCallers: r.Sample.OfCallers, Paths: map[string]int{}}
 	var mu sync.Mutex // guards summary
 	verify.Each(starting, keys, p.Loads.MaxConcurrent, func(key string) {
-		found := r.compare(ctx, p.Codec, load, candidate, key)
+		found := r.compare(loading, p.Codec, load, candidate, key)
 		mu.Lock()
 		defer mu.Unlock()
-		summary.add(found)
+		if loading.Err() == nil {
+			summary.add(found)
+		}
 	})
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -114,6 +120,9 @@ func (r *Report) compare(ctx context.Context, codec policy.Codec, load pacedLoad
 		return finding{isSkipped: true}
 	}
 	tried, failure := load(ctx, candidate, key)
+	for attempt := 1; failure != nil && attempt < maxAttempts; attempt++ {
+		tried, failure = load(ctx, candidate, key)
+	}
 	live := before.document(codec)
 	changed := changesOf(live, tried.document(codec))
 	if failure == nil && len(changed) == 0 {

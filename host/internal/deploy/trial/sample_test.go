@@ -40,11 +40,12 @@ func TestSampleIgnoresOnlyWhatTheLiveCodeChanges(t *testing.T) {
 		"a change of the source":  {`{"m":{"n":1}}`, `{"m":{"n":2}}`, `{"m":null}`, "equal"},
 		"a volatile scalar":       {`1`, `2`, `3`, "volatile"},
 		"a path beyond the limit": {long + "1}", long + "2}", long + "1}", "value"},
-		"an outage":               {`1`, "fail", "fail", "skipped"},
-		"a failure":               {`1`, "fail", `1`, "failed"},
+		"an outage":               {`1`, "fail fail fail", "fail", "skipped"},
+		"a failure":               {`1`, "fail fail fail", `1`, "failed"},
+		"a flaky origin":          {`1`, "fail fail 1", `1`, "equal"},
 	} {
 		r := &Report{withValues: true, Live: inTurn(c.before, c.after), Sample: &Sample{Rate: 10_000, Keys: []string{"k"}}}
-		err := r.RunSample(t.Context(), policy.Default(), inTurn(c.tried))
+		err := r.RunSample(t.Context(), policy.Default(), inTurn(strings.Fields(c.tried)...))
 		s := r.Summary
 		counts := map[string]int{"equal": s.Equal, "volatile": s.Volatile, "skipped": s.Skipped, "failed": s.Failed}
 		counts[strings.Join(slices.Sorted(maps.Keys(s.Paths)), " ")] = s.Different
@@ -71,6 +72,29 @@ func TestSampleKeepsItsRateAndStops(t *testing.T) {
 			t.Errorf("got the warnings %q", r.Warnings)
 		}
 	})
+}
+
+func TestSlowSampleEndsInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		same := loader.Func(func(context.Context, loader.Request) (loader.Result, error) { return value("1"), nil })
+		r := &Report{Live: same, Sample: &Sample{Rate: 1, Keys: strings.Split(strings.Repeat("k", 100), "")}}
+		began := time.Now()
+		err := r.RunSample(t.Context(), policy.Default(), same)
+		if took := time.Since(began); err != nil || took > maxSampleTime+finishTime || r.Summary.Equal != r.Summary.Sampled {
+			t.Errorf("got %+v, %v after %v", r.Summary, err, took)
+		}
+	})
+}
+
+func TestAgeOfAResponseIsNoDifference(t *testing.T) {
+	response := func(ttl time.Duration) map[string]any {
+		return Answer{TTL: lifetime(ttl), HTTP: &HTTPHead{Status: 200}}.document(policy.JSON)
+	}
+	for ttl, want := range map[time.Duration]int{10*time.Minute - 203*time.Millisecond: 0, 9 * time.Minute: 1} {
+		if got := differences(response(10*time.Minute), response(ttl)); len(got) != want {
+			t.Errorf("%v: got %q", ttl, got)
+		}
+	}
 }
 
 func TestTryWarnsOfLostTags(t *testing.T) {
