@@ -128,7 +128,7 @@ func TestRevokedTokenIsReplacedBesideManyRefusingURLs(t *testing.T) {
 // In a cache, most requests are for keys that have not been loaded recently.
 func TestRevokedTokenIsReplacedForNewURLs(t *testing.T) {
 	inQuotaWorld(t, func(q *quotaWorld) {
-		repeatFor(3*time.Hour, func(n int) {
+		repeatFor(4*time.Hour, func(n int) {
 			q.want(fmt.Sprint("/private/", n), http.StatusUnauthorized)
 			q.want(fmt.Sprint("/new/", n), http.StatusOK)
 		})

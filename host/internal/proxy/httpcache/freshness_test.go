@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 func TestLifetime(t *testing.T) {
@@ -85,6 +88,15 @@ func TestAnotherVariantIsNotRevalidated(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		w.conditionalOrigin("for 2", headers...)
 		a.get("/me", "for 2", "X-Client: 2")
+
+		// Another variant may take a slot between its choice and its load.
+		a.get("/taken", "for 2", "X-Client: 2")
+		held, _ := a.cache.Peek(w.Context(), "/taken")
+		w.conditionalOrigin("for nobody", headers...)
+		result, err := httploader.New(testOrigin, w, w.config).Load(w.Context(), loader.Request{Key: "/taken", Previous: held.Value, PreviousContentType: held.ContentType})
+		if err != nil || !strings.HasSuffix(string(result.Value), "for nobody") {
+			w.Errorf("got %q, %v", result.Value, err)
+		}
 	})
 }
 

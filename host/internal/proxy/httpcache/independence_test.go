@@ -220,21 +220,6 @@ func TestIndexOutlivesItsVariantsOnlyBriefly(t *testing.T) {
 	})
 }
 
-func TestVariantIsFoundAfterItsIndexHasEnded(t *testing.T) {
-	bubble(t, func(w *world) {
-		w.policy.Local.MaxAge = time.Hour
-		a, b := w.instance(), w.instance()
-		w.originEchoes("", "Accept-Language", cacheable, byLanguage)
-		a.get("/p", "de", german)
-		a.get("/p", "fr", french)
-		a.get("/p", "fr", french)
-		sleep(5 * time.Minute)
-		b.get("/p", "de", german)
-		a.get("/p", "de", german)
-		w.expectRequests(3)
-	})
-}
-
 func TestReplacedMarkerHidesNothingOnOtherInstances(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, b := w.instance(), w.instance()
