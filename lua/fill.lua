@@ -9,7 +9,7 @@
 --   1 entry
 -- ARGV
 --   1 token      24 bytes, of the lease or refresh
---   2 renews     1 if the load is routine, 0 if it overrides the previous entry
+--   2 renews     1 if the load is routine, 0 if it overrides the previous entry, 2: as 1, but not counted
 --   3 ttl        ms; -1: never expires; 0: already expired
 --   4 draft      the entry, with zeros from its token to its version
 --   5 versions   1 where they count, else 0
@@ -72,9 +72,9 @@ if ARGV[3] == '0' then floor_left = math.max(floor_left, 1) end -- PX must be po
 
 local id, retained = '', string.sub(head, 94, 108) == '000000000000000' and tonumber(string.sub(head, 109, 123)) or 0
 -- A new version is no renewal, because its invalidation may still arrive and would be ignored.
-if ARGV[2] == '1' and (retained > now or string.sub(head, 4, 4) ~= 'L')
+if ARGV[2] ~= '0' and (retained > now or string.sub(head, 4, 4) ~= 'L')
   and (ARGV[5] ~= '1' or string.sub(tail, 1, 20) == string.sub(head, 124, 143)) then
-  local count = (string.byte(head, 160) * 256 + string.byte(head, 161) + 1) % 65536
+  local count = (string.byte(head, 160) * 256 + string.byte(head, 161) + (ARGV[2] == '1' and 1 or 0)) % 65536
   id = string.sub(head, 144, 159) .. string.char(math.floor(count / 256), count % 256) .. string.sub(head, 162, 167)
   tail = string.sub(tail, 1, 20) .. id .. string.sub(tail, 45)
 end

@@ -104,6 +104,8 @@ type Fill struct {
 	// Renews marks a routine load. If it replaces an entry that was not invalidated, the values
 	// that depend on that entry keep their grace period (I26). Puts ignore it.
 	Renews bool
+	// KeepsID makes a renewal keep the whole write ID, so that dependent values do not notice it (I47).
+	KeepsID bool
 	// Unretained, if positive, is when Redis removes a fill that RetainWitnesses has not extended.
 	// TTL must then be finite. Puts must not set it.
 	Unretained time.Duration
@@ -159,7 +161,11 @@ func (n *Namespace) fillCall(key string, token entry.Token, f Fill, buffer *[]by
 		return script.Call{}, fmt.Errorf("encode entry: %w", err)
 	}
 	draft := unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
-	return script.Fill.Call(n.keys(key), string(token[:]), flag(f.Renews), ttl(f.TTL), draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)), nil
+	renews := flag(f.Renews)
+	if f.Renews && f.KeepsID {
+		renews = "2"
+	}
+	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)), nil
 }
 
 func filled(r script.Reply, err error) (Filled, error) {
