@@ -68,7 +68,7 @@ func (d *deployable) deploy(namespace, script string) {
 }
 
 func TestInvalidUploadsAreRefused(t *testing.T) {
-	d := newDeployable(t, "max-bytes: 1KiB, max-per-minute: 8").configure(`
+	d := newDeployable(t, "max-bytes: 1KiB, max-per-minute: 7").configure(`
   u: { loader: { deployable: true, limits: { timeout: 1s } } }
   fixed: {}`)
 	d.start(d.read)

@@ -215,7 +215,7 @@ func TestRollbackCancelsASample(t *testing.T) {
 		t.Fatal("the rollback of another namespace has waited for the sample, or ended it")
 	}
 	i.send("http", "app", "POST u/deployments/rollback?invalidate=true&sample=1", "")
-	if got := <-sampled; got.Status != http.StatusConflict || !strings.Contains(got.Body, "cancelled the sample") {
+	if got := <-sampled; got.Status != http.StatusConflict || !strings.Contains(got.Body, "overtaken this one") {
 		t.Errorf("the sample got %d %s", got.Status, got.Body)
 	}
 	if body := i.send("http", "app", "GET u/keys/k", ""); body != "1" {
@@ -249,7 +249,7 @@ func TestSampleVerdicts(t *testing.T) {
 		}
 	}
 	expect("?sample=1001", "1", 400, "from 1 to 1000")
-	expect("?same=true", "1", 400, "same needs it")
+	expect("?same=true", "1", 400, "same and rate need it")
 	expect("?sample=10&same=true", "1", 422, "compared nothing")
 	expect("?sample=10", "1", 201, "compared nothing")
 	i.send("http", "app", "GET u/keys/k", "")
