@@ -17,7 +17,7 @@ func TestLongPollsBesideAMiss(t *testing.T) {
 		setting     string
 		polls, page int
 	}{
-		"by default":   {"", 500, http.StatusOK},
+		"by default":   {"loads: { timeout: 5m }, ", 500, http.StatusOK}, // the first poll lasts until all have started
 		"with a limit": {"loads: { max-concurrent: 2, queue-wait: 10ms }, ", 2, http.StatusServiceUnavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
