@@ -188,7 +188,7 @@ func (p *Proxy) read(ctx context.Context, r *httploader.Request, want cache.Want
 		m.receiver = &receiver{exchange: m.client, leave: fill.Leave}
 		fill.Receiver = m.receiver
 	}
-	if want.Anew && m.client == nil { // a reload by key stands for the whole URL
+	if want.Anew && m.client == nil { // a reload by key may replace any variant
 		httploader.ReplaceAny(fill)
 	}
 	if m.alone {
