@@ -4,6 +4,7 @@
 //	PUT /users/{id}                         replaces a user with the JSON in the body
 //	GET /reads                              returns the number of reads so far
 //	PUT /trouble?delay=2s&status=503        makes later reads slow or fail; without a query, ends that
+//	any /echo/…?Vary=Accept&status=404      returns the request, with the query's capitalized names as headers
 package main
 
 import (
@@ -45,6 +46,8 @@ func main() {
 	mux.HandleFunc("PUT /users/{id}", a.replaceUser)
 	mux.HandleFunc("GET /reads", a.countReads)
 	mux.HandleFunc("PUT /trouble", a.setTrouble)
+	mux.HandleFunc("/echo", echo)
+	mux.HandleFunc("/echo/", echo)
 
 	listener, err := net.Listen("tcp", *address)
 	if err != nil {
@@ -121,4 +124,23 @@ func (a *api) setTrouble(w http.ResponseWriter, r *http.Request) {
 	a.delay = delay
 	a.status = status
 	w.WriteHeader(http.StatusNoContent)
+}
+
+// echo shows what reaches an origin, and lets the client choose the response's status and headers.
+func echo(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	status, err := strconv.Atoi(cmp.Or(query.Get("status"), "200"))
+	if err != nil || status < 200 || status > 599 {
+		http.Error(w, "status must be from 200 to 599", http.StatusBadRequest)
+		return
+	}
+	for name, values := range query {
+		if name != "" && 'A' <= name[0] && name[0] <= 'Z' {
+			w.Header()[http.CanonicalHeaderKey(name)] = values
+		}
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = fmt.Fprintf(w, "%s %s\nHost: %s\n", r.Method, r.RequestURI, r.Host) // the client may have gone
+	_ = r.Header.Write(w)
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/tests/manual"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -17,6 +16,8 @@ var (
 	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+	comment     = regexp.MustCompile(`(?s)<!--.*?-->`)
+	word        = regexp.MustCompile(`\S*[\pL\pN]\S*`)
 )
 
 // prose returns a page without its code blocks.
@@ -91,13 +92,58 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
-// A longer page has several subjects. Generated pages do not count.
-func TestPagesStayShort(t *testing.T) {
-	limits := map[string]int{"guides": 2_500, "reference": 5_000}
+// A longer page has several subjects.
+func TestGuidesStayShort(t *testing.T) {
+	const limit = 2_500
 	for _, page := range pages(t) {
-		text, limit := servicetest.ReadFile(t, root+"/docs/"+page), limits[filepath.Dir(page)]
-		if words := len(strings.Fields(text)); limit > 0 && words > limit && !strings.Contains(text, manual.Notice) {
+		words := len(strings.Fields(servicetest.ReadFile(t, root+"/docs/"+page)))
+		if filepath.Dir(page) == "guides" && words > limit {
 			t.Errorf("docs/%s has %d words; the limit is %d", page, words, limit)
+		}
+	}
+}
+
+// longPages are the pages of the reference that may still have 5,000 words, and no example. Add none.
+var longPages = []string{
+	"consistency.md",
+	"deployments.md",
+	"diagnosis.md",
+	"http-caching.md",
+	"http.md",
+	"jwt.md",
+	"loaders-js.md",
+	"loaders-process.md",
+	"loaders-wasm.md",
+	"loaders.md",
+	"monitoring.md",
+	"node-modules.md",
+	"postgres.md",
+	"redis.md",
+	"regions.md",
+	"replication.md",
+	"resources.md",
+	"resp.md",
+	"routes.md",
+	"security.md",
+	"tenants.md",
+}
+
+// Only prose counts, so that an example never competes with a rule.
+func TestReferencePagesStayShort(t *testing.T) {
+	for name, page := range referencePages(t) {
+		limit, isLong := 2_000, slices.Contains(longPages, name)
+		if isLong {
+			limit = 5_000
+		}
+		words := len(word.FindAllString(comment.ReplaceAllString(codeBlock.ReplaceAllString(page, ""), ""), -1))
+		t.Logf("%s has %d words", name, words)
+		if words > limit {
+			t.Errorf("%s has %d words outside its examples; the limit is %d", name, words, limit)
+		}
+		if _, examples, err := examplesOf(page); err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if examples == 0 && !isLong {
+			t.Errorf("%s has no tested example", name)
 		}
 	}
 }

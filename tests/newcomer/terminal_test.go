@@ -150,7 +150,7 @@ func openTerminal(t *testing.T, dir, bin string, env []string) *terminal {
 		_ = cmd.Wait() // it has been killed
 		shell.showLogs()
 	})
-	_, _ = io.WriteString(input, shellFunctions) // the first step reports a shell that has ended
+	_, _ = io.WriteString(input, "scratch="+shell.scratch+shellFunctions) // the first step reports a shell that has ended
 	return shell
 }
 

@@ -1,5 +1,5 @@
 // Package newcomer tests the documentation as a new user would follow it: it
-// runs the commands of the README and the guides, and checks every link.
+// runs the commands of the README, the guides and the reference, and checks every link.
 package newcomer
 
 import (
@@ -28,7 +28,7 @@ var (
 	testedMarker = regexp.MustCompile(`<!-- tested commands; needs:([^>]*)-->`)
 
 	examplePort = regexp.MustCompile(`\b(?:300[0-9]|80[089]\d|63[789]\d)\b`)
-	exampleHost = regexp.MustCompile(`\b(?:api|login)\.example\.com\b`)
+	exampleHost = regexp.MustCompile(`(^|[^\w.])(?:api|login)\.example\.com\b`)
 )
 
 func TestWalkthroughs(t *testing.T) {
@@ -145,6 +145,6 @@ func freePorts(t *testing.T) func(text string) string {
 			}
 		}
 		text = examplePort.ReplaceAllStringFunc(text, func(port string) string { return ports[port] })
-		return exampleHost.ReplaceAllLiteralString(text, unreached)
+		return exampleHost.ReplaceAllString(text, "${1}"+unreached)
 	}
 }
