@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-var compareRelease = flag.Bool("compare-release", false, "compare hits with a tenant's token with those of release 0.3.0")
+var compareRelease = flag.Bool("compare-release", false, "compare hits with a tenant's token with those of releases 0.3.0 and 0.6.0")
 
 // TestHitsWithAToken measures what a tenant's account costs a hit. Release 0.3.0 has no accounts.
 func TestHitsWithAToken(t *testing.T) {
@@ -32,5 +32,6 @@ func TestHitsWithAToken(t *testing.T) {
 	}
 	var table harness.Table
 	table.Compare(t, "Hits per second, relative to release 0.3.0", 0.95, start(*binary), start(released.Version("0.3.0").Binary(t)))
+	table.Compare(t, "Hits per second, relative to release 0.6.0", 1.1, start(*binary), start(released.Version("0.6.0").Binary(t)))
 	t.Logf("The value has 1 KiB. %s\n\n%s", harness.CompareMethod, &table)
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,6 +23,11 @@ sub vcl_recv {
   %s
 }`
 
+// varnishTuning keeps enough threads for the clients and their fetches, so that none starts during a round. It also
+// keeps the bulk of each request's records out of the shared log, because no other cache writes an access log.
+var varnishTuning = []string{"-p", "thread_pool_min=250", "-p", "vsl_mask=-ReqHeader,-ReqUnset,-RespHeader,-RespUnset," +
+	"-BereqHeader,-BereqUnset,-BerespHeader,-BerespUnset,-VCL_call,-VCL_return,-Timestamp"}
+
 // StartVarnish starts Varnish in front of the origin, with additional arguments. Unless the token is
 // empty, every read needs it.
 func StartVarnish(t *testing.T, o *Origin, token string, args ...string) *Server {
@@ -30,7 +36,8 @@ func StartVarnish(t *testing.T, o *Origin, token string, args ...string) *Server
 		auth = fmt.Sprintf(`if (req.http.Authorization != "Bearer %s") { return (synth(401)); } unset req.http.Authorization;`, token)
 	}
 	address, config := freeAddress(t), WriteFile(t, "default.vcl", fmt.Sprintf(varnishConfig, o.address, auth))
-	return start(t, address, daemon(t, "varnishd", "varnish"), append([]string{"-j", "none", "-F", "-a", address, "-f", config, "-n", varnishDirectory(t)}, args...)...)
+	return start(t, address, daemon(t, "varnishd", "varnish"),
+		slices.Concat([]string{"-j", "none", "-F", "-a", address, "-f", config, "-n", varnishDirectory(t)}, varnishTuning, args)...)
 }
 
 // varnishDirectory returns a working directory in memory, if there is one in which Varnish can load its compiled
@@ -51,18 +58,26 @@ func isNoExec(mountPoint string) bool {
 	return regexp.MustCompile(" " + regexp.QuoteMeta(mountPoint) + " .*noexec").Match(mounts)
 }
 
+// nginxConnections is the limit of each worker, for clients and the origin together.
+const nginxConnections = 768
+
+// nginxConfig is tuned for hits. With its defaults, nginx opens the cached file for each hit, closes a
+// connection after 1,000 requests, and may leave most connections to one worker.
 const nginxConfig = `daemon off;
 user root; # ignored for other users; root's workers could otherwise not enter the directory
 worker_processes auto;
 pid nginx.pid;
-events { worker_connections 768; }
+worker_rlimit_nofile %d;
+events { worker_connections %d; }
 http {
   access_log off;
+  keepalive_requests 1000000000;
+  open_file_cache max=%d inactive=10m; open_file_cache_valid 10m;
   client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-  proxy_cache_path cache keys_zone=cache:64m;
-  upstream origin { server %s; keepalive 256; }
+  proxy_cache_path cache keys_zone=cache:64m use_temp_path=off;
+  upstream origin { server %s; keepalive 256; keepalive_requests 1000000000; }
   server {
-    listen %s; %s
+    listen %s reuseport; %s
     location = /readyz { return 200; }
     location / {
       proxy_pass http://origin; proxy_cache cache; proxy_http_version 1.1; proxy_set_header Connection "";
@@ -82,7 +97,12 @@ func StartNginx(t *testing.T, o *Origin, token string, directives ...string) *Se
 
 func startNginx(t *testing.T, o *Origin, serverDirectives, locationDirectives string) *Server {
 	address := freeAddress(t)
-	config := WriteFile(t, "nginx.conf", fmt.Sprintf(nginxConfig, o.address, address, serverDirectives, locationDirectives))
+	var limit unix.Rlimit
+	Check(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
+	files := min(limit.Max, 1<<18)
+	cachedFiles := max(files, 3*nginxConnections) - 2*nginxConnections // each connection may also have a file open
+	config := WriteFile(t, "nginx.conf",
+		fmt.Sprintf(nginxConfig, files, nginxConnections, cachedFiles, o.address, address, serverDirectives, locationDirectives))
 	return start(t, address, daemon(t, "nginx", "nginx"), "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
 }
 

@@ -54,17 +54,31 @@ func (s *Server) KeyURL(path string) string {
 // StartNginxTLS is StartNginx with HTTP/2 and TLS 1.3, and with the cipher that Go selects.
 func StartNginxTLS(t *testing.T, o *Origin, c *Certificate) *Server {
 	address := freeAddress(t)
-	s := startNginx(t, o, fmt.Sprintf("listen %s ssl http2; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
-		"ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256; keepalive_requests 1000000;", address, c.CertFile, c.KeyFile), "")
+	s := startNginx(t, o, fmt.Sprintf("listen %s ssl http2 reuseport; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
+		"ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;", address, c.CertFile, c.KeyFile), "")
 	s.Address, s.encrypted = address, true
 	return s
 }
 
 // StartBareTLS starts a net/http server that answers every request with one response, and does nothing else.
 func StartBareTLS(t *testing.T, c *Certificate, header http.Header, body string) *Server {
-	binary, address := filepath.Join(t.TempDir(), "bare"), freeAddress(t)
-	output(t, "go", "build", "-C", repository(t)+"/tests/bench/internal/harness/testdata/bare", "-buildvcs=false", "-o", binary, ".")
+	binary, address := buildServer(t, "bare"), freeAddress(t)
 	encoded, err := json.Marshal(header)
 	Check(t, err)
 	return startServer(t, &Server{Address: address, encrypted: true}, binary, address, c.CertFile, c.KeyFile, string(encoded), body)
+}
+
+// StartFixed starts a server that writes one prepared response for every request. Its rate is the limit for a cache in Go.
+func StartFixed(t *testing.T, header http.Header, body string) *Server {
+	var fields strings.Builder
+	Check(t, header.Write(&fields))
+	address := freeAddress(t)
+	return start(t, address, buildServer(t, "fixed"), address, fmt.Sprintf("HTTP/1.1 200 OK\r\n%sContent-Length: %d\r\n\r\n%s", &fields, len(body), body))
+}
+
+// buildServer builds a command in testdata, and returns its path.
+func buildServer(t *testing.T, name string) string {
+	binary := filepath.Join(t.TempDir(), name)
+	output(t, "go", "build", "-C", repository(t)+"/tests/bench/internal/harness/testdata/"+name, "-buildvcs=false", "-o", binary, ".")
+	return binary
 }
