@@ -21,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/region"
@@ -29,6 +30,7 @@ import (
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/replication/cdc"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/answers"
 	"github.com/cocache/cocache/host/internal/service/backend"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
 	"github.com/cocache/cocache/host/internal/service/membership"
@@ -156,6 +158,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
 	h.usage = usage.New(h.backend.Redis, h.storage, log)
+	h.usage.Tokens = h.catalog
 	h.accounts = account.NewBook(account.Options{Terms: h.catalog.Terms, Ledger: h.usage, MaxConnections: h.listeners.MaxConnections,
 		Buffers: resources.Buffers, HasTenants: cfg.Tenants.Enabled()})
 	h.catalog.Subscribe(func(c catalog.Change) {
@@ -171,9 +174,11 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log,
 		Invalidations: invalidations})
 	keyStats := keystats.New(self.ID)
+	errorCounter := &access.ErrorCounter{Counts: new(answers.Counter), Owners: h.catalog, Log: log,
+		IsConfigured: func(name string) bool { return h.registry.View().IsConfigured(name) }}
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: h.local.Budget,
-		Memory: h.local.Measure, Resources: resources, Invalidations: invalidations, KeyStats: keyStats,
+		Memory: h.local.Measure, Resources: resources, Invalidations: invalidations, KeyStats: keyStats, Errors: errorCounter,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
@@ -196,7 +201,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, Mirror: h.mirror, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
 		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, LocalBudget: h.local.Budget, Figures: m.Figures,
-		KeyStats: keyStats, Invalidations: invalidations, Member: h.member}, shared)
+		KeyStats: keyStats, Invalidations: invalidations, Member: h.member, Errors: errorCounter.Counts}, shared)
 	h.handlers = &frontend.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Mirror: h.mirror, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 

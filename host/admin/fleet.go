@@ -55,7 +55,7 @@ type fleetAnswer struct {
 }
 
 func (c *call) viewer() fleetstats.Viewer {
-	return fleetstats.Viewer{SeesAll: c.client.SeesAll(), Detail: c.query.Get("namespace"), SeesKeys: c.client.SeesKeys,
+	return fleetstats.Viewer{SeesAll: c.client.SeesAll(), Tenant: c.client.Token().Tenant, Detail: c.query.Get("namespace"), SeesKeys: c.client.SeesKeys,
 		NameOf: func(storage string) (string, bool) {
 			return c.client.NameOf(storage), c.client.SeesQualified(nsname.Parse(storage).String())
 		}}

@@ -45,6 +45,14 @@ func (c *call) TextForClient(text string) string {
 // Buffers implements request.Handler.
 func (c *call) Buffers() buffers.Share { return c.client.Buffers() }
 
+// CountError implements request.Handler. Of this API's errors, only an invalid token is an outage. The others
+// answer a person or a pipeline that manages the service.
+func (c *call) CountError(p *problem.Problem) {
+	if p.Status == http.StatusUnauthorized {
+		access.CountError(c.service, access.Client{Tokens: c.access, Credential: access.Bearer(c.Request)}, p)
+	}
+}
+
 // Serve answers, or says why not.
 func (c *call) Serve() (refused *problem.Problem) {
 	if c.profiles && strings.HasPrefix(c.Request.URL.Path, profilesPath) {

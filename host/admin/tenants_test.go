@@ -110,3 +110,7 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 }
 
 func (noNamespaces) Archived(context.Context, string) ([]usage.Statement, error) { return nil, nil }
+
+func (noNamespaces) LastUses(context.Context, string, string) (map[string]time.Time, error) {
+	return nil, nil
+}

@@ -175,6 +175,9 @@ func (c *call) failed(key jsonform.Name, p *problem.Problem) jsonform.Item {
 	if p.Cause != nil {
 		c.LogProblem(p)
 	}
+	if p.Code != "batch-too-large" { // which only tells the client to ask for the rest
+		c.CountError(p)
+	}
 	return jsonform.Item{Key: key, Status: p.Status, Code: p.Code, Detail: c.TextForClient(p.Detail),
 		LoaderCode: p.LoaderCode, OutcomeUnknown: p.OutcomeUnknown}
 }

@@ -51,6 +51,21 @@ func (c *call) TextForClient(text string) string {
 // Buffers implements request.Handler.
 func (c *call) Buffers() buffers.Share { return c.client.Buffers() }
 
+// CountError implements request.Handler. The failures of other regions' requests are part of the region's status.
+func (c *call) CountError(p *problem.Problem) {
+	if c.Resource == target.RegionLog || c.Resource == target.RegionRecords {
+		return
+	}
+	who := access.Client{Token: c.client.Token(), Tokens: c.access, Namespace: c.Namespace}
+	if who.Token == nil {
+		who.Credential = access.Bearer(c.Request)
+		if misplaced := c.Request.URL.Query().Get("token"); misplaced != "" && who.Credential == (access.Credential{}) {
+			who.Credential = access.NewCredential(misplaced)
+		}
+	}
+	access.CountError(c.namespaces, who, p)
+}
+
 // Serve answers, or says why not. Nothing depends on the namespace, or on what it is,
 // before the token was found to see it.
 func (c *call) Serve() *problem.Problem {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"runtime/debug"
+	"slices"
 	"sync"
 
 	"github.com/cocache/cocache/host/directory"
@@ -28,11 +29,15 @@ type call struct {
 	view    *View
 	token   *tenant.Token // nil before AUTH
 	mayRead bool          // the token has the read scope
+	// credential is the session's. Only a command without a token reads it, and that runs on the session's goroutine.
+	credential *access.Credential
 
 	space *directory.Namespace // nil if the keys are of several
 	key   string               // of a command of one
 	parts []part               // of a command of many
 	keys  int                  // in all of them
+
+	failedIn *directory.Namespace // the part that has failed; may be nil
 
 	ended func(Answer) // of its trace; nil: there is none
 	sight              // for that
@@ -75,6 +80,7 @@ func (k *call) answer(r reply, err error) pipeline.Answer {
 	if err != nil {
 		text := access.Readable(k.view.Namespaces, k.token, textOf(k.ctx, err))
 		result, r = resultOf(text), say(text)
+		k.countError(err)
 	}
 	k.end(result, err)
 	return r
@@ -110,6 +116,11 @@ func (k *call) runAll() (reply, error) {
 		}
 	})
 	if err := k.failure(all); err != nil {
+		k.failedIn = k.parts[0].space
+		first := slices.IndexFunc(all, func(o outcome) bool { return o.Err != nil })
+		if i := slices.IndexFunc(k.parts, func(p part) bool { return slices.Contains(p.at, first) }); i >= 0 {
+			k.failedIn = k.parts[i].space
+		}
 		return nil, err
 	}
 	size := 0

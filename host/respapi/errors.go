@@ -34,9 +34,15 @@ const (
 	errSubcommand  refusal = "ERR unknown subcommand or wrong number of arguments"
 )
 
+// unknownError is the name of a command that does not exist.
+type unknownError string
+
+func (e unknownError) Error() string { return e.Unwrap().Error() }
+func (e unknownError) Unwrap() error { return refusal("ERR unknown command '" + string(e) + "'") }
+
 // unknownCommand names the command, as far as that is short.
 func unknownCommand(name []byte) error {
-	return refusal("ERR unknown command '" + loader.Clean(string(name[:min(len(name), 64)])) + "'")
+	return unknownError(loader.Clean(string(name[:min(len(name), 64)])))
 }
 
 func wrongArity(cmd *command) error {
@@ -105,8 +111,8 @@ func (k *call) failure(all []outcome) error {
 // there is nobody to tell.
 func textOf(ctx context.Context, err error) string {
 	switch e := err.(type) {
-	case refusal:
-		return string(e)
+	case refusal, unknownError:
+		return e.Error()
 	case *problem.Problem:
 		return textOfProblem(e)
 	case *someFailed:

@@ -1,6 +1,7 @@
 package respapi
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -32,9 +33,11 @@ func (s *session) show(user, token string) error {
 	refused := trial.Authenticate(s.conn.Life(), s.view.Access, who.credential)
 	if refused != nil || user != defaultUser && user != trial.Token().Name {
 		s.server.options.AuthFailed()
+		access.CountError(s.view.Namespaces, access.Client{Tokens: s.view.Access, Credential: who.credential}, cmp.Or(refused, problem.Unauthorized()))
 		return wrongPass(refused)
 	}
 	if refused := s.admit(&trial, who.credential); refused != nil {
+		access.CountError(s.view.Namespaces, access.Client{Token: trial.Token()}, refused)
 		s.conn.Part() // like Redis at maxclients
 		return refused
 	}

@@ -87,7 +87,7 @@ func (k *call) listings(pattern string) ([]listing, error) {
 		}
 		l.match = func(key string) bool {
 			name := l.prefix + key
-			owner, _, _ := s.split(name) // a prefix can hide a key of the default namespace
+			owner, _, _ := split(s.client.Token(), name) // a prefix can hide a key of the default namespace
 			return owner == namespace && matcher.Match(name)
 		}
 		if strings.HasPrefix(literal, l.prefix) || strings.HasPrefix(l.prefix, literal) {

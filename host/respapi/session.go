@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/respapi/pipeline"
@@ -88,7 +89,8 @@ func (s *session) identify() {
 		s.conn.Limit(strangers, false)
 		return
 	}
-	if s.admit(s.client, s.who.credential) != nil { // a token that was refused for a while, such as a JWT during an outage
+	if refused := s.admit(s.client, s.who.credential); refused != nil { // a token that was refused for a while, such as a JWT during an outage
+		access.CountError(s.view.Namespaces, access.Client{Token: s.client.Token()}, refused)
 		s.conn.Part()
 	}
 	key := int64(s.limits.MaxKeyBytes) + maxNamespace
@@ -108,6 +110,11 @@ func (s *session) Hold(words [][]byte, bytes int64) error {
 	if s.full == nil {
 		if err := s.hold(words, bytes); err != nil {
 			s.full = refusal(textOf(s.conn.Life(), err))
+			who := access.Client{Token: s.client.Token()}
+			if len(words) > 1 {
+				who.Namespace = namespaceOf(who.Token, words[1])
+			}
+			access.CountError(s.view.Namespaces, who, problemOf(s.conn.Life(), err))
 		}
 	}
 	return s.full
@@ -183,6 +190,7 @@ func (s *session) initCall(k *call, cmd *command, words [][]byte) {
 	k.server, k.cmd, k.args, k.ctx, k.limits = s.server, cmd, words[1:], s.conn.Life(), s.limits
 	k.view = s.view
 	k.token = s.client.Token()
+	k.credential = &s.who.credential
 	k.mayRead = k.token != nil && k.token.May(tenant.Read)
 }
 
@@ -290,18 +298,26 @@ func (s *session) take(cmd *command, space *directory.Namespace, keys int) error
 
 // split divides a key at its first colon. If the token has a default namespace, the whole key
 // belongs to that one, unless its prefix is another namespace that the token lists by name.
-func (s *session) split(name string) (namespace, key string, ok bool) {
+func split(token *tenant.Token, name string) (namespace, key string, ok bool) {
 	namespace, key, ok = strings.Cut(name, ":")
-	fallback := s.client.Token().DefaultNamespace
-	if fallback == "" || ok && namespace != fallback && namespace != tenant.All && slices.Contains(s.client.Token().Namespaces, namespace) {
+	fallback := token.DefaultNamespace
+	if fallback == "" || ok && namespace != fallback && namespace != tenant.All && slices.Contains(token.Namespaces, namespace) {
 		return namespace, key, ok
 	}
 	return fallback, name, true
 }
 
+// namespaceOf returns "" for a key that names none.
+func namespaceOf(token *tenant.Token, key []byte) string {
+	if namespace, _, ok := split(token, string(key)); ok {
+		return namespace
+	}
+	return ""
+}
+
 // find resolves a key. A namespace that the client does not see is none.
 func (s *session) find(name []byte) (*directory.Namespace, string, error) {
-	namespace, key, ok := s.split(string(name))
+	namespace, key, ok := split(s.client.Token(), string(name))
 	if !ok {
 		return nil, "", errNoNamespace
 	}
@@ -330,11 +346,13 @@ func (s *session) findAll(k *call) error {
 	for i := range k.keys {
 		space, key, err := s.find(k.args[i*step])
 		if err != nil {
+			k.args = k.args[i*step:] // the error counts for the first argument's namespace
 			return err
 		}
 		at, known := places[space]
 		if !known {
 			if k.cmd.many[space.Kind] == nil {
+				k.failedIn = space
 				return k.cmd.refusal(space.Kind)
 			}
 			at = len(k.parts)
@@ -352,6 +370,7 @@ func (s *session) findAll(k *call) error {
 	}
 	for _, p := range k.parts {
 		if err := s.take(k.cmd, p.space, len(p.keys)); err != nil {
+			k.failedIn = p.space
 			return err
 		}
 	}

@@ -126,15 +126,21 @@ func (a *Access) Open() bool { return a == nil }
 // Identify finds a token that is valid now; nil for none. Whoever tries tokens learns
 // nothing from the time it takes: what is compared is a digest, which they cannot steer.
 func (a *Access) Identify(digest Digest) *Token {
+	t := a.Recognize(digest)
+	if t == nil || !t.Expires.IsZero() && !time.Now().Before(t.Expires) {
+		return nil
+	}
+	return t
+}
+
+// Recognize is like Identify, but also finds a token that has expired. Use it only to say who a refused client is.
+func (a *Access) Recognize(digest Digest) *Token {
 	if a == nil {
 		return anybody
 	}
 	t := a.tokens[digest]
 	if t == nil && a.others != nil {
 		t = a.others.Identify(digest)
-	}
-	if t == nil || !t.Expires.IsZero() && !time.Now().Before(t.Expires) {
-		return nil
 	}
 	return t
 }

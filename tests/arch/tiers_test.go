@@ -47,7 +47,7 @@ var tiers = []string{
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
 	"host/drain host/internal/serving/place host/internal/tenants/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/originstats host/internal/service/totals",
+	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/answers host/internal/service/originstats host/internal/service/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/serving/httpserver host/internal/jwtauth host/internal/service/memory",
 
 	// The configuration.

@@ -9,6 +9,8 @@
 //  5. [Request.TakeKeys] applies the rate limits for keys and waits for a turn on the CPUs, or
 //     [Request.TakeAdminRequest] applies the limit for requests that name none.
 //
+// A listener passes each error with which it answers to [CountError], whether or not a step has caused it.
+//
 // An instance that does not know its tenants yet never says that a tenant's token, namespace or host
 // does not exist. It answers with [CheckKnown], so that the client retries.
 //

@@ -23,8 +23,11 @@ func (r *Request[N]) resolve(name string) nsname.Name {
 }
 
 // NameOf returns the name by which the client knows the namespace with the given storage name.
-func (r *Request[N]) NameOf(storage string) string {
-	if r.ofTenant() {
+func (r *Request[N]) NameOf(storage string) string { return NameFor(r.token, storage) }
+
+// NameFor is Request.NameOf for a token, which may be nil.
+func NameFor(token *tenant.Token, storage string) string {
+	if token != nil && token.Tenant != "" {
 		return nsname.Parse(storage).Local
 	}
 	return nsname.Parse(storage).String()

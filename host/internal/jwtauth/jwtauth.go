@@ -26,6 +26,7 @@ import (
 
 	"github.com/cocache/cocache/host/tenant"
 	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4"
 	josejwt "github.com/go-jose/go-jose/v4/jwt"
 	"github.com/maypok86/otter/v2"
 )
@@ -108,7 +109,7 @@ func (v *Verifier) WithProviders(providers []Provider) *Verifier {
 }
 
 // Identify returns the token of a JWT that was verified earlier, or nil. Its Expires is the time at
-// which Verify must be called again.
+// which Verify must be called again, and may have passed.
 func (v *Verifier) Identify(digest tenant.Digest) *tenant.Token {
 	if g, ok := v.verified.GetIfPresent(digest); ok {
 		return g.current(v.tenants)
@@ -130,6 +131,9 @@ func (v *Verifier) Verify(ctx context.Context, jwt string) (*tenant.Token, error
 		}
 		g, err := p.verify(ctx, jwt)
 		if err != nil {
+			if g != nil { // it grants nothing, but lets the refusal count for its tenant
+				v.verified.Set(tenant.DigestOf(jwt), g)
+			}
 			if address.Audience.Contains(p.Audience) {
 				refused = cmp.Or(refused, err)
 			} else {
@@ -172,6 +176,7 @@ func (p *provider) hasIssuer(issuer string) bool {
 	return issuer == p.Issuer || issuer == "accounts.google.com" && p.Issuer == "https://accounts.google.com"
 }
 
+// verify returns a grant together with its error if the JWT is refused only because it has expired.
 func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
 	signed, err := parseSigned(jwt, p.Algorithms)
 	if err != nil {
@@ -189,10 +194,20 @@ func (p *provider) verify(ctx context.Context, jwt string) (*grant, error) {
 		if expired.Expiry.IsZero() {
 			return nil, errors.New("the JWT has no exp claim")
 		}
-		return nil, fmt.Errorf("the JWT expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
+		var g *grant
+		config.SkipExpiryCheck = true
+		if id, err := oidc.NewVerifier(p.Issuer, verifiedPayload(payload), config).Verify(ctx, jwt); err == nil {
+			g, _ = p.grantOf(id, signed) // the expiry is the reason to report
+		}
+		return g, fmt.Errorf("the JWT expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
 	} else if err != nil {
 		return nil, fmt.Errorf("the JWT is invalid: %.300s", printable(strings.TrimPrefix(err.Error(), "oidc: ")))
 	}
+	return p.grantOf(id, signed)
+}
+
+// grantOf applies the rules to a JWT whose signature, issuer and audience are right.
+func (p *provider) grantOf(id *oidc.IDToken, signed *jose.JSONWebSignature) (*grant, error) {
 	var all claims
 	if err := id.Claims(&all); err != nil {
 		return nil, errors.New("the JWT is malformed")

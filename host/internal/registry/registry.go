@@ -32,6 +32,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/replication/cdc"
@@ -57,12 +58,13 @@ type Options struct {
 	Resources   owner.Resources
 	Deployments *deploy.Manager
 	Watermarks  *cdc.Watermarks
-	Region      *region.Region    // may be nil
-	LocalBudget *memshare.Budget  // of all L2s; may be nil
-	Catalog     Catalog           // nil without tenants
-	Accounts    *account.Book     // may be nil
-	Usage       *usage.Ledger     // may be nil
-	KeyStats    *keystats.Sampler // may be nil
+	Region      *region.Region       // may be nil
+	LocalBudget *memshare.Budget     // of all L2s; may be nil
+	Catalog     Catalog              // nil without tenants
+	Accounts    *account.Book        // may be nil
+	Errors      *access.ErrorCounter // may be nil
+	Usage       *usage.Ledger        // may be nil
+	KeyStats    *keystats.Sampler    // may be nil
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger

@@ -48,6 +48,12 @@ func (v *View) Acquire(ctx context.Context, name nsname.Name) (*directory.Namesp
 // Accounts implements access.Accounts.
 func (v *View) Accounts() *account.Book { return v.registry.opts.Accounts }
 
+// ErrorCounter serves access.CountError. It may return nil.
+func (v *View) ErrorCounter() *access.ErrorCounter { return v.registry.opts.Errors }
+
+// IsConfigured reports whether the configuration has a namespace.
+func (v *View) IsConfigured(name string) bool { return v.find(name) != nil }
+
 // TenantID implements access.TenantIDs.
 func (v *View) TenantID(name string) string {
 	if v.registry.opts.Catalog == nil {

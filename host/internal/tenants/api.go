@@ -155,6 +155,8 @@ type Token struct {
 	DefaultNamespace string         `json:"defaultNamespace,omitempty"`
 	Expires          time.Time      `json:"expires,omitzero"`
 	Created          time.Time      `json:"created"`
+	// LastUsed is the minute in which a client last presented the token to an instance of this region.
+	LastUsed time.Time `json:"lastUsed,omitzero"`
 }
 
 // IssuedToken is a new token. It cannot be read again.

@@ -89,12 +89,27 @@ func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *prob
 	if !r.Deleted {
 		t.Errors, t.Warnings = m.catalog.Misfits(e)
 		t.Overlaps = m.overlaps(ctx, c, r)
+		m.addLastUses(ctx, &t, r)
 	}
 	if r.Replicated && m.opts.Rules != nil {
 		t.Warnings = slices.Concat(t.Warnings, catalog.FaultsOf(m.opts.Rules.Warnings(r.Name, r.ID)))
 	}
 	m.addProgress(ctx, &t)
 	return t, nil
+}
+
+// addLastUses warns if they are unknown, because the tokens would look unused.
+func (m *Manager) addLastUses(ctx context.Context, t *Tenant, r catalog.Record) {
+	if len(r.Tokens) == 0 {
+		return
+	}
+	uses, err := m.opts.Usage.LastUses(ctx, r.Name, r.ID)
+	if err != nil {
+		t.Warnings = append(slices.Clip(t.Warnings), problem.Fault{Path: "tokens", Message: "their last uses are unknown, because Redis cannot be read"})
+	}
+	for i, token := range r.Tokens {
+		t.Tokens[i].LastUsed = uses[token.ID()]
+	}
 }
 
 // overlaps describes a tenant's conflicts to the operator. They name other tenants.

@@ -346,3 +346,7 @@ func (i *instance) disk() string {
 	}
 	return string(content)
 }
+
+func (noUsage) LastUses(context.Context, string, string) (map[string]time.Time, error) {
+	return nil, nil
+}

@@ -28,6 +28,7 @@ type Registry interface {
 
 // Usage accounts for what tenants use; *usage.Ledger implements it.
 type Usage interface {
+	LastUses(ctx context.Context, tenant, id string) (map[string]time.Time, error)
 	Report(ctx context.Context, tenant, id string, namespaces []string) (usage.Report, error)
 	Archived(ctx context.Context, tenant string) ([]usage.Statement, error)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/internal/proxy/httpcache"
 	"github.com/cocache/cocache/host/internal/routes"
 	"github.com/cocache/cocache/host/internal/serving/request"
+	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/net/httpfield"
@@ -50,6 +51,15 @@ func (*exchange) TextForClient(text string) string { return text }
 
 // Buffers implements request.Handler.
 func (x *exchange) Buffers() buffers.Share { return x.client.Buffers() }
+
+// CountError implements request.Handler.
+func (x *exchange) CountError(p *problem.Problem) {
+	who := access.Client{IsVisitor: true}
+	if x.route != nil {
+		who.Namespace = x.route.Namespace
+	}
+	access.CountError(x.Namespaces, who, p)
+}
 
 // setHeader sets a response header whose name is in canonical form.
 func (x *exchange) setHeader(name, value string) { x.SetHeader(x.headerValues[:], name, value) }

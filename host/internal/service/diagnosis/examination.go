@@ -120,6 +120,7 @@ func (e *examination) find() []Finding {
 	e.findSlowLoads()
 	e.findMisses()
 	e.findMemoryMisses()
+	e.findErrors()
 	slices.SortStableFunc(e.findings, byHarm)
 	return e.findings
 }

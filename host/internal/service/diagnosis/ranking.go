@@ -15,7 +15,7 @@ const maxRanked = 20
 
 // Ranking lists what needs attention, the most important first.
 type Ranking struct {
-	// Findings concern the whole service.
+	// Findings concern the whole service, or a tenant as a whole.
 	Findings   []Finding         `json:"findings"`
 	Namespaces []RankedNamespace `json:"namespaces"`
 	// Tenants is empty for a tenant's own token.
@@ -43,6 +43,11 @@ func (s *Service) Rank(namespaces []*Namespace) Ranking {
 		if f != nil {
 			r.Findings = append(r.Findings, *f)
 		}
+	}
+	errors := s.errorsOfService()
+	r.Findings = append(r.Findings, errors[:min(len(errors), maxRanked)]...)
+	if more := len(errors) - maxRanked; more > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("The list leaves out %s on errors that concern no namespace.", plural(more, "finding")))
 	}
 	for _, ns := range namespaces {
 		findings := slices.DeleteFunc(examine(ns, s).find(), func(f Finding) bool { return f.ofService })

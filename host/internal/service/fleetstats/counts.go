@@ -60,14 +60,24 @@ type activity struct {
 	LoadTimes  histogram `json:"loadTimes,omitzero"`
 	// LoadMicroseconds is the duration of all loads together.
 	LoadMicroseconds uint64 `json:"loadMicroseconds,omitempty"`
+	// Refused counts the errors of clients that the other fields lack.
+	Refused uint64 `json:"refused,omitempty"`
 }
 
-func (a *activity) sums() [7]*uint64 {
-	return [...]*uint64{&a.LoadMicroseconds, &a.NotFound, &a.Refusals, &a.ReadMicroseconds, &a.WaitMicroseconds, &a.Values, &a.ValueBytes}
+// failedRequests does not add the 5xx responses of routes, because they may be failed reads or refusals too.
+func (a activity) failedRequests() uint64 {
+	return max(a.FailedReads+a.Refused, a.Responses.ServerErrors)
+}
+
+// requests counts each key of a batch.
+func (a activity) requests() uint64 { return max(a.Reads+a.Writes+a.Refused, a.Responses.Sum()) }
+
+func (a *activity) sums() [8]*uint64 {
+	return [...]*uint64{&a.LoadMicroseconds, &a.NotFound, &a.Refusals, &a.ReadMicroseconds, &a.WaitMicroseconds, &a.Values, &a.ValueBytes, &a.Refused}
 }
 
 func activityOf(f figures.Figures, answers totals.Answers) activity {
-	return activity{totals.Of(f), answers.With(f), histogramOf(f.Times.Reads["l1"]), histogramOf(f.Times.Loads), f.Times.Loads.Nanoseconds / 1000}
+	return activity{totals.Of(f), answers.With(f), histogramOf(f.Times.Reads["l1"]), histogramOf(f.Times.Loads), f.Times.Loads.Nanoseconds / 1000, 0}
 }
 
 func (a activity) plus(b activity) activity {

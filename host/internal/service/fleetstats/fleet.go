@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/records"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/answers"
 	"github.com/cocache/cocache/host/internal/service/originstats"
 	"github.com/cocache/cocache/host/internal/service/totals"
 	"github.com/cocache/cocache/internal/diagnosis/cause"
@@ -135,6 +136,8 @@ type report struct {
 	Total      usage             `json:"total"`   // includes the omitted namespaces
 	Namespaces []namespaceReport `json:"namespaces,omitempty"`
 	Omitted    int               `json:"omitted,omitempty"` // active namespaces beyond maxReported
+	// Owners have the errors that concern no namespace. Their names are scopes of answers.ByScope.
+	Owners []namespaceReport `json:"owners,omitempty"`
 
 	RedisSeconds float32 `json:"redisSeconds,omitempty"` // of a round trip
 }
@@ -159,12 +162,14 @@ type namespaceReport struct {
 	KeyStats *keystats.Summary `json:"keyStats,omitempty"`
 	Origins  []originstats.Row `json:"origins,omitempty"`
 	Causes   cause.Counts      `json:"causes,omitempty"`
+
+	ErrorCounts answers.Counts `json:"errors,omitempty"`
 }
 
 // priority is 2 for a namespace with a problem, 1 for another that belongs in a report, and otherwise 0.
 func (n *namespaceReport) priority(now time.Time) int {
 	switch {
-	case n.LastError != nil, n.StartError != "", n.Deployment != nil && n.Deployment.Error != "", n.Errors()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
+	case n.LastError != nil, n.StartError != "", n.Deployment != nil && n.Deployment.Error != "", n.failedRequests()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
 		return 2
 	case n.activity != activity{}, n.Causes != nil, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
 		return 1
@@ -177,6 +182,8 @@ type Monitor struct {
 	// KeyStats is advanced with each report. It may be nil, and must be set before Run.
 	KeyStats      *keystats.Sampler
 	samplesCursor string // belongs to Run
+	// Errors are those of this instance's clients. It must be set before Run.
+	Errors *answers.Counter
 
 	redis  records.Redis
 	id     string
@@ -197,7 +204,7 @@ type Monitor struct {
 // New returns the monitor of the instance with the given ID. Without redis, it publishes nothing.
 func New(redis records.Redis, id string, source Source) *Monitor {
 	now := time.Now()
-	return &Monitor{redis: redis, id: id, source: source, window: window{sampled: now},
+	return &Monitor{Errors: new(answers.Counter), redis: redis, id: id, source: source, window: window{sampled: now},
 		history: history{redis: redis, id: id, number: minuteOf(now), unsent: map[int64]*minute{}}}
 }
 
@@ -258,18 +265,24 @@ func (m *Monitor) measure(endPeriod bool) *report {
 			counted[s.Serial] = read.activity
 		}
 		ids = append(ids, s.Serial)
-		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins, s.Causes})
+		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins, s.Causes, nil})
 	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.readings = readings
 	r.RedisSeconds = m.roundTrips.median()
+	errors := m.Errors.Read(endPeriod)
 	if endPeriod {
-		grown := m.window.advance(now, counted)
+		grown, grownByName := m.window.advance(now, counted, errors), map[string]activity{}
 		for i, id := range ids {
 			m.history.record(now, &r.Namespaces[i], grown[id])
+			if name := r.Namespaces[i].Name; errors[name] != nil {
+				grownByName[name] = grown[id]
+			}
 		}
+		m.history.recordRefusals(errors, grownByName)
+		errors = answers.ByScope{} // the window has them now
 		m.history.advance(now, r.RedisSeconds)
 	}
 	r.Seconds = max(now.Sub(m.window.start()).Seconds(), 1)
@@ -277,6 +290,8 @@ func (m *Monitor) measure(endPeriod bool) *report {
 		r.Namespaces[i].activity = m.window.recent(id, counted[id])
 		r.Total = r.Total.plus(r.Namespaces[i].usage)
 	}
+	errors.Add(m.window.errors())
+	r.addErrors(errors)
 	return r
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/host/internal/service/answers"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -57,7 +58,7 @@ type Point struct {
 }
 
 func pointOf(a activity) Point {
-	return Point{a.Reads, a.MemoryHits + a.RedisHits, a.Errors() + a.FailedWrites, uint32(a.timedLoads()), float32(a.LoadMicroseconds) / 1e6}
+	return Point{a.Reads, a.MemoryHits + a.RedisHits, a.failedRequests() + a.FailedWrites, uint32(a.timedLoads()), float32(a.LoadMicroseconds) / 1e6}
 }
 
 func (p Point) plus(q Point) Point {
@@ -187,6 +188,23 @@ func (h *history) record(now time.Time, d *namespaceReport, grown activity) {
 	}
 }
 
+// recordRefusals adds the errors of a period that its namespaces' activity lacks. Only the total has those of no namespace.
+func (h *history) recordRefusals(errors answers.ByScope, grown map[string]activity) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for scope, counts := range errors {
+		a := grown[scope]
+		counted := a.failedRequests()
+		a.Refused = refused(counts, a)
+		if p := (Point{Failures: a.failedRequests() - counted}); p.Failures > 0 && scope != answers.Strangers {
+			h.current.Total = h.current.Total.plus(p)
+			if isNamespace(scope) {
+				h.current.add(scope, namespaceMinute{Point: p})
+			}
+		}
+	}
+}
+
 // advance ends the current minute if now is in a later one. If the clock is set back, the minute
 // lasts longer.
 func (h *history) advance(now time.Time, redisSeconds float32) {
@@ -195,7 +213,7 @@ func (h *history) advance(now time.Time, redisSeconds float32) {
 	if minuteOf(now) <= h.number {
 		return
 	}
-	if ended := h.current; len(ended.Namespaces)+len(ended.Changes) > 0 {
+	if ended := h.current; len(ended.Namespaces)+len(ended.Changes) > 0 || ended.Total.Failures > 0 {
 		ended.Instance = h.id
 		ended.RedisSeconds = redisSeconds
 		ended.trim()

@@ -13,6 +13,14 @@ import (
 // Traffic is the activity of the last minute. A count of zero is omitted.
 type Traffic struct {
 	totals.Counts
+	// Requests are the keys that were read or written, or the responses of routes, and the refused requests.
+	Requests uint64 `json:"requests,omitempty"`
+	// FailedRequests are the failed reads and the refused requests, or the 5xx responses of routes if those are more.
+	FailedRequests uint64 `json:"failedRequests,omitempty"`
+	// Refused are the requests that got an error before they became a read or a write.
+	Refused           uint64  `json:"refused,omitempty"`
+	RequestsPerSecond float64 `json:"requestsPerSecond,omitempty"`
+
 	ReadsPerSecond  float64      `json:"readsPerSecond"`
 	LoadsPerSecond  float64      `json:"loadsPerSecond"`
 	WritesPerSecond float64      `json:"writesPerSecond"`
@@ -34,6 +42,10 @@ type Traffic struct {
 func (t *Traffic) add(u usage, seconds float64) {
 	t.sum = t.sum.plus(u)
 	t.Counts, t.PendingInvalidations, t.OpenCircuits = t.sum.Counts, t.sum.PendingInvalidations, t.sum.OpenCircuits
+	t.Requests += u.requests()
+	t.FailedRequests += u.failedRequests()
+	t.Refused += u.Refused
+	t.RequestsPerSecond += float64(u.requests()) / seconds
 	t.ReadsPerSecond += float64(u.Reads) / seconds
 	t.LoadsPerSecond += float64(u.Loads) / seconds
 	t.WritesPerSecond += float64(u.Writes) / seconds
@@ -60,6 +72,14 @@ type View struct {
 	Instances  []Instance  `json:"instances,omitempty"`
 	Total      Traffic     `json:"total"`
 	Namespaces []Namespace `json:"namespaces"` // sorted by name
+	// Tenants are those with traffic, sorted by name.
+	Tenants []Tenant `json:"tenants,omitempty"`
+	// Strangers are the errors of the requests that belong to nobody. Total leaves them out.
+	Strangers ErrorCounts `json:"strangers,omitempty"`
+	// Configured is like a tenant, for the namespaces and tokens of the configuration.
+	Configured Tenant `json:"-"`
+	// Reporting counts the instances whose traffic is known.
+	Reporting int `json:"-"`
 	// RedisSeconds is the median round trip to Redis of the instance SlowestToRedis.
 	RedisSeconds        float32 `json:"-"`
 	SlowestToRedis      string  `json:"-"`
@@ -79,6 +99,8 @@ type Namespace struct {
 	Description
 	LastErrorInstance string  `json:"lastErrorInstance,omitempty"`
 	Traffic           Traffic `json:"traffic"`
+	// Errors are those that its clients got.
+	Errors ErrorCounts `json:"errors,omitempty"`
 	// Origins are those that got requests, sorted by name.
 	Origins []Origin `json:"origins,omitempty"`
 	// Instances is set only for Viewer.Detail. It omits other instances on which the namespace is idle.
@@ -99,7 +121,10 @@ type Share struct {
 type Viewer struct {
 	// SeesAll gives access to the instances, and to totals that include every namespace.
 	SeesAll bool
-	// NameOf returns the client's name for a storage name, or false to hide the namespace.
+	// Tenant is the one to which the client's token belongs, or "".
+	Tenant string
+	// NameOf returns the client's name for a storage name, or false to hide the namespace. It is also asked about the other
+	// scopes of answers.ByScope.
 	NameOf func(storage string) (name string, visible bool)
 	// SeesKeys reports whether the client may see the keys of a namespace, given its name for it.
 	SeesKeys func(name string) bool
@@ -111,7 +136,7 @@ type Viewer struct {
 // View adds up the reports for a client.
 func (s *Snapshot) View(viewer Viewer) View {
 	v := View{LocalOnly: s.localOnly, ReportsRefused: s.refused, Namespaces: []Namespace{}}
-	byName := map[string]*Namespace{}
+	byName, tenants := map[string]*Namespace{}, tenantSums{}
 	for i, member := range s.members {
 		r, instance := s.reports[i], member.Host+"/"+member.ID
 		if member.Self {
@@ -134,6 +159,8 @@ func (s *Snapshot) View(viewer Viewer) View {
 		if viewer.SeesAll {
 			v.Total.add(r.Total, r.Seconds)
 		}
+		v.Reporting++
+		v.addOwners(r, viewer, tenants, instance)
 		for _, part := range r.Namespaces {
 			name, visible := viewer.NameOf(part.Name)
 			if !visible {
@@ -143,11 +170,13 @@ func (s *Snapshot) View(viewer Viewer) View {
 				v.Total.add(part.usage, r.Seconds)
 			}
 			if byName[name] == nil {
-				byName[name] = &Namespace{Description: Description{Name: name, Type: part.Type}, Storage: part.Name}
+				byName[name] = &Namespace{Description: Description{Name: name}, Storage: part.Name}
 			}
 			byName[name].add(part, r.Seconds, instance, name == viewer.Detail)
+			tenants.add(&part, r.Seconds, instance)
 		}
 	}
+	v.setTenants(tenants)
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		v.Namespaces = append(v.Namespaces, *byName[name])
 	}
@@ -166,6 +195,8 @@ func instanceOf(member Member, r *report) Instance {
 func (n *Namespace) add(part namespaceReport, seconds float64, instance string, detail bool) {
 	n.Traffic.add(part.usage, seconds)
 	n.addOrigins(part.Origins)
+	n.Errors.add(part.ErrorCounts, instance)
+	n.Type = cmp.Or(n.Type, part.Type)
 	for _, c := range part.Causes {
 		n.Causes.Add(c)
 	}

@@ -3,6 +3,8 @@ package fleetstats
 import (
 	"slices"
 	"time"
+
+	"github.com/cocache/cocache/host/internal/service/answers"
 )
 
 // window turns the counters of namespaces, which only grow, into the activity of the last minute.
@@ -17,12 +19,13 @@ type window struct {
 type period struct {
 	start  time.Time
 	active map[uint64]activity // only the namespaces in which something happened
+	errors answers.ByScope
 }
 
 // advance ends a period with the given totals, and forgets the periods that are no longer needed.
 // It returns the activity in that period.
-func (w *window) advance(now time.Time, totals map[uint64]activity) map[uint64]activity {
-	p := period{start: w.sampled, active: map[uint64]activity{}}
+func (w *window) advance(now time.Time, totals map[uint64]activity, errors answers.ByScope) map[uint64]activity {
+	p := period{start: w.sampled, active: map[uint64]activity{}, errors: errors}
 	for id, total := range totals {
 		if grown := total.since(w.totals[id]); grown != (activity{}) {
 			p.active[id] = grown
@@ -41,6 +44,15 @@ func (w *window) start() time.Time {
 		return w.sampled
 	}
 	return w.periods[0].start
+}
+
+// errors returns those of the periods that have ended.
+func (w *window) errors() answers.ByScope {
+	all := answers.ByScope{}
+	for _, p := range slices.Backward(w.periods) { // for the latest messages
+		all.Add(p.errors)
+	}
+	return all
 }
 
 // recent returns the activity of a namespace from start until it reached total.

@@ -15,7 +15,7 @@ func (o *Operator) Diagnose(ctx context.Context, viewer fleetstats.Viewer, stora
 	viewer = o.withoutDeletedTenants(viewer)
 	service, namespaces := o.gather(ctx, viewer)
 	ns := &diagnosis.Namespace{}
-	ns.Name = viewer.Detail
+	ns.Name, ns.Storage = viewer.Detail, storage
 	if len(namespaces) > 0 {
 		ns = namespaces[0]
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
@@ -72,7 +73,22 @@ func (o *Operator) Members(ctx context.Context) (members []fleetstats.Member, _ 
 
 // FleetView returns the last minute.
 func (o *Operator) FleetView(ctx context.Context, viewer fleetstats.Viewer) fleetstats.View {
-	return o.Fleet.Snapshot(ctx).View(o.withoutDeletedTenants(viewer))
+	view := o.Fleet.Snapshot(ctx).View(o.withoutDeletedTenants(viewer))
+	for i := range view.Namespaces {
+		if ns := &view.Namespaces[i]; ns.Type == "" { // no instance has it open
+			ns.Type = o.typeOf(nsname.Parse(ns.Storage))
+		}
+	}
+	return view
+}
+
+// typeOf works for a tenant's namespace even if this instance cannot accept its definition.
+func (o *Operator) typeOf(name nsname.Name) string {
+	if e := o.Catalog.Find(name.Tenant); e != nil {
+		kind, _, _ := strings.Cut(string(e.Record().Namespaces[name.Local]), " ")
+		return kind
+	}
+	return new(o.Registry.Definition(name.Local)).Type()
 }
 
 // FleetHistory returns the last hour.
@@ -81,12 +97,21 @@ func (o *Operator) FleetHistory(ctx context.Context, viewer fleetstats.Viewer) f
 }
 
 // withoutDeletedTenants hides their namespaces, which remain in the reports and the history for a
-// while. A new tenant of the same name must not see them.
+// while. A new tenant of the same name must not see them. The errors that concern a tenant as a
+// whole are shown to its tokens that see all its namespaces.
 func (o *Operator) withoutDeletedTenants(viewer fleetstats.Viewer) fleetstats.Viewer {
 	nameOf := viewer.NameOf
 	viewer.NameOf = func(storage string) (string, bool) {
-		if name := nsname.Parse(storage); name.Tenant != "" && name.ID != o.Catalog.ID(name.Tenant) {
+		switch name := nsname.Parse(storage); {
+		case name.Tenant == "":
+		case name.ID != o.Catalog.ID(name.Tenant):
 			return "", false
+		case name.Local == "" && name.Tenant == viewer.Tenant:
+			owned, _ := o.Catalog.Namespaces(name.Tenant)
+			return "", !slices.ContainsFunc(owned, func(local string) bool {
+				_, visible := nameOf(name.Sibling(local).Storage())
+				return !visible
+			})
 		}
 		return nameOf(storage)
 	}

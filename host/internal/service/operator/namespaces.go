@@ -28,6 +28,9 @@ var (
 
 func (s service) Accounts() *account.Book { return s.view.Accounts() }
 
+// ErrorCounter serves access.CountError.
+func (s service) ErrorCounter() *access.ErrorCounter { return s.view.ErrorCounter() }
+
 func (s service) TenantID(name string) string { return s.view.TenantID(name) }
 
 // Names omits the closed namespaces of tenants, which have no statistics.

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/replication"
 	"github.com/cocache/cocache/host/internal/roster"
+	"github.com/cocache/cocache/host/internal/service/answers"
 	"github.com/cocache/cocache/host/internal/service/backend"
 	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
@@ -55,6 +56,7 @@ type Parts struct {
 	Figures     func(namespace string) figures.Figures
 
 	Invalidations *tenantlog.Invalidations
+	Errors        *answers.Counter
 }
 
 // Operator is safe for concurrent use.
@@ -70,6 +72,7 @@ func New(p Parts, shared records.Redis) *Operator {
 	o := &Operator{Parts: p}
 	o.Fleet = fleetstats.New(shared, p.Roster.Self().ID, o)
 	o.Fleet.KeyStats = p.KeyStats
+	o.Fleet.Errors = p.Errors
 	p.Catalog.Subscribe(o.noteTenantChange)
 	p.Reloader.Watch = o.watchReload
 	return o

@@ -35,6 +35,11 @@ type Responses struct {
 	ServerErrors  uint64 `json:"5xx,omitempty"`
 }
 
+// Sum returns the number of all responses.
+func (r Responses) Sum() uint64 {
+	return r.Informational + r.Successful + r.Redirections + r.ClientErrors + r.ServerErrors
+}
+
 // Answers are further counts of what readers get, for the diagnosis.
 type Answers struct {
 	NotFound uint64 `json:"notFound,omitempty"`
@@ -107,9 +112,7 @@ func (c Counts) Errors() uint64 { return max(c.FailedReads, c.Responses.ServerEr
 
 // FailedShare returns Errors as a share of the reads, or of the responses of routes if those are more.
 func (c Counts) FailedShare() float64 {
-	r := c.Responses
-	responses := r.Informational + r.Successful + r.Redirections + r.ClientErrors + r.ServerErrors
-	return float64(c.Errors()) / float64(max(c.Reads, responses, 1))
+	return float64(c.Errors()) / float64(max(c.Reads, c.Responses.Sum(), 1))
 }
 
 // Plus returns the sum of both.

@@ -37,6 +37,7 @@ func (f *Frame) LogProblem(p *problem.Problem) {
 // client is gone: one that has only closed its sending half would take an empty response for the value.
 func (f *Frame) refuse(h Handler, p *problem.Problem) {
 	f.LogProblem(p)
+	h.CountError(p)
 	if p.Status == problem.StatusGone || f.status != 0 {
 		panic(http.ErrAbortHandler)
 	}

@@ -4,7 +4,7 @@
 // The frame gives each request the same guarantees:
 //
 //   - It is counted once, and its span is ended, however the handler ends.
-//   - A refusal or a panic is logged and answered under the request's ID.
+//   - A refusal or a panic is logged, counted for its tenant, and answered under the request's ID.
 //   - A response that fails after it has begun cuts the connection, so it cannot pass for a complete one.
 //   - The response to a write has the write's position in its region.
 //   - A large response counts toward the budget for buffers while it is written (answer.go).
@@ -79,6 +79,8 @@ type Handler interface {
 	TextForClient(text string) string
 	// Buffers returns the share that the response counts toward.
 	Buffers() buffers.Share
+	// CountError passes the error that the client gets to access.CountError.
+	CountError(p *problem.Problem)
 }
 
 // start makes a request's duration cost two readings of the monotonic clock, and none of the wall clock.

@@ -72,6 +72,7 @@ type Catalog struct {
 	loading    atomic.Bool
 	synced     atomic.Int64 // Unix nanoseconds of the last successful poll
 	diskNotice notice.Notice
+	used       usedTokens
 
 	ctx     context.Context
 	cancel  context.CancelFunc

@@ -28,7 +28,8 @@ type Entry struct {
 type usedEntry struct {
 	namespaces []string
 	added      map[string]int64
-	tokens     map[tenant.Digest]*tenant.Token
+	tokens     map[tenant.Digest]*servedToken
+	former     []FormerToken
 }
 
 // Record decodes the entry. The caller may modify the result.
@@ -39,14 +40,14 @@ func (e *Entry) use() *usedEntry {
 		return u
 	}
 	r := e.Record()
-	u := &usedEntry{namespaces: r.NamespaceNames(), added: r.Added, tokens: make(map[tenant.Digest]*tenant.Token, len(r.Tokens))}
+	u := &usedEntry{namespaces: r.NamespaceNames(), added: r.Added, tokens: make(map[tenant.Digest]*servedToken, len(r.Tokens)), former: r.Former}
 	for _, t := range r.Tokens {
 		reach := u.namespaces
 		if len(t.Namespaces) > 0 {
 			reach = slices.DeleteFunc(t.Namespaces, func(name string) bool { return r.Namespaces[name] == "" })
 		}
-		u.tokens[t.digest()] = &tenant.Token{Name: t.Name, Tenant: r.Name, Scopes: t.Scopes, Namespaces: reach,
-			DefaultNamespace: t.DefaultNamespace, Expires: TimeOf(t.Expires)}
+		u.tokens[t.digest()] = &servedToken{tenantID: r.ID, id: t.ID(), Token: tenant.Token{Name: t.Name, Tenant: r.Name, Scopes: t.Scopes,
+			Namespaces: reach, DefaultNamespace: t.DefaultNamespace, Expires: TimeOf(t.Expires)}}
 	}
 	e.used.Store(u)
 	return u
@@ -130,10 +131,12 @@ func (c *claims[K]) replace(old, keys []K, e *Entry) {
 type index struct {
 	names, hosts claims[string]
 	tokens       claims[tenant.Digest]
-	replicated   sync.Map // the names of the tenants that have invalidate-on rules, by ID
+	former       claims[string] // by FormerToken.ID
+	replicated   sync.Map       // the names of the tenants that have invalidate-on rules, by ID
 }
 
 func (x *index) replace(old, r Record, e *Entry) {
+	x.former.replace(formerIDs(old), formerIDs(r), e)
 	x.tokens.replace(digestsOf(old), digestsOf(r), e)
 	x.hosts.replace(old.Hosts, r.Hosts, e)
 	x.names.replace(namesOf(old), namesOf(r), e)

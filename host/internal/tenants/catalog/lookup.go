@@ -59,7 +59,10 @@ func (c *Catalog) Token(digest tenant.Digest) *tenant.Token {
 		return nil
 	}
 	if e := c.store.current(c.store.tokens.owner(digest)); e != nil {
-		return e.use().tokens[digest]
+		if t := e.use().tokens[digest]; t != nil {
+			c.used.note(t)
+			return &t.Token
+		}
 	}
 	return nil
 }

@@ -49,6 +49,8 @@ type Record struct {
 	Tokens  []Token           `json:"tokens,omitempty"`
 	Secrets map[string]Secret `json:"secrets,omitempty"`
 	Revoked Revocations       `json:"revoked,omitzero"`
+	// Former has the latest tokens that have left the record. Release 0.6.0 ignores it, and drops it when it writes the record.
+	Former []FormerToken `json:"former,omitempty"`
 
 	// Changes counts the tenant's own changes in the minute that began at ChangesSince.
 	Changes      int   `json:"changes,omitempty"`

@@ -253,9 +253,12 @@ func (s *store) write(ctx context.Context, proposed []Record, removal bool) erro
 		r := &proposed[i]
 		s.applyRevocations(r)
 		known := s.entries[r.ID]
+		var previous Record
 		if known != nil {
-			r.listRemoved(known.Record())
+			previous = known.Record()
+			r.listRemoved(previous)
 		}
+		r.noteFormerTokens(previous)
 		stored, err := s.keys.Load().encode(*r)
 		if err != nil {
 			return err

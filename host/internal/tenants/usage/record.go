@@ -3,6 +3,7 @@ package usage
 import (
 	_ "embed"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -51,7 +52,7 @@ func countsOf(f figures.Figures) (c counts) {
 }
 
 // encodeBatch returns the arguments of addScript.
-func encodeBatch(instance string, number uint64, byNamespace map[string]counts) []string {
+func encodeBatch(instance string, number uint64, byNamespace map[string]counts, uses map[string]time.Time) []string {
 	var lines []byte
 	for namespace, c := range byNamespace {
 		lines = append(lines, "n "+namespace...)
@@ -60,6 +61,9 @@ func encodeBatch(instance string, number uint64, byNamespace map[string]counts) 
 		}
 		lines = append(lines, '\n')
 	}
+	for token, minute := range uses {
+		lines = fmt.Appendf(lines, "u %s %d\n", token, minute.Unix()/60)
+	}
 	return []string{instance, strconv.FormatUint(number, 10), string(lines)}
 }
 
@@ -67,13 +71,14 @@ func encodeBatch(instance string, number uint64, byNamespace map[string]counts) 
 type record struct {
 	since, updated time.Time
 	byNamespace    map[string]counts
+	uses           map[string]time.Time // by the token's ID
 }
 
 var errFormat = errors.New("the usage record is damaged, or was written by a newer release")
 
 // parseRecord returns an empty record for an empty text.
 func parseRecord(text string) (record, error) {
-	r := record{byNamespace: map[string]counts{}}
+	r := record{byNamespace: map[string]counts{}, uses: map[string]time.Time{}}
 	for line := range strings.Lines(text) {
 		fields := strings.Fields(line)
 		if len(fields) < 3 || r.since.IsZero() != (fields[0] == "1") {
@@ -85,6 +90,10 @@ func parseRecord(text string) (record, error) {
 			var ms counts
 			ms, err = parseCounts(fields[1:])
 			r.since, r.updated = time.UnixMilli(int64(ms[0])).UTC(), time.UnixMilli(int64(ms[1])).UTC()
+		case "u":
+			var minutes counts
+			minutes, err = parseCounts(fields[2:])
+			r.uses[fields[1]] = time.Unix(int64(minutes[0])*60, 0).UTC()
 		case "n":
 			r.byNamespace[fields[1]], err = parseCounts(fields[2:])
 		}

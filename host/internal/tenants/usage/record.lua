@@ -4,10 +4,11 @@
 --   1 SINCE UPDATED
 --   i INSTANCE BATCH TIME   the latest batch of each instance that wrote in the last hour
 --   n NAMESPACE COUNT...    the sums; a later release may append more counts
+--   u TOKEN MINUTE          the last use of each token, in minutes since 1970; release 0.6.0 drops these lines
 -- ARGV[1]  the instance
 -- ARGV[2]  the batch's number, which grows
--- ARGV[3]  the batch, as lines "n NAMESPACE COUNT..."
-local maxNamespaces, instanceTTL = 1000, 3600000
+-- ARGV[3]  the batch, as lines "n NAMESPACE COUNT..." and "u TOKEN MINUTE"
+local maxNamespaces, maxTokens, instanceTTL = 1000, 1000, 3600000
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local function text(n) return string.format('%.0f', n) end
@@ -40,6 +41,16 @@ for name, counts in string.gmatch(stored .. '\n' .. ARGV[3], '\nn (%S+) ([%d ]+)
 end
 for _, name in ipairs(names) do
   lines[#lines + 1] = 'n ' .. name .. ' ' .. table.concat(sums[name], ' ')
+end
+
+local tokens, used = {}, {}
+for token, minute in string.gmatch(stored .. '\n' .. ARGV[3], '\nu (%w+) (%d+)') do
+  if not used[token] then tokens[#tokens + 1] = token end
+  used[token] = math.max(used[token] or 0, tonumber(minute))
+end
+if #tokens > maxTokens then table.sort(tokens, function(a, b) return used[a] > used[b] end) end
+for i = 1, math.min(#tokens, maxTokens) do
+  lines[#lines + 1] = 'u ' .. tokens[i] .. ' ' .. text(used[tokens[i]])
 end
 redis.call('SET', KEYS[1], table.concat(lines, '\n'))
 return {}

@@ -40,6 +40,9 @@ const (
 
 // Ledger holds what this instance has counted and Redis has not confirmed. It is safe for concurrent use.
 type Ledger struct {
+	// Tokens may be nil. It must be set before the ledger is used.
+	Tokens Tokens
+
 	redis    records.Redis
 	storage  Storage
 	log      *slog.Logger
@@ -60,11 +63,15 @@ type account struct {
 
 	// Guarded by Ledger.mu.
 	meters   map[*Meter]bool
-	pending  map[string]counts // by namespace; not yet part of a batch
-	batch    []string          // the script's arguments for the unconfirmed batch; nil if there is none
-	deleted  time.Time         // when the instance learned of the deletion; zero while the tenant exists
-	archived bool              // no batch was sent since the record was last archived
+	pending  map[string]counts    // by namespace; not yet part of a batch
+	uses     map[string]time.Time // like pending, by the token's ID; may be nil
+	batch    []string             // the script's arguments for the unconfirmed batch; nil if there is none
+	deleted  time.Time            // when the instance learned of the deletion; zero while the tenant exists
+	archived bool                 // no batch was sent since the record was last archived
 }
+
+// hasPending needs Ledger.mu.
+func (a *account) hasPending() bool { return len(a.pending)+len(a.uses) > 0 }
 
 // New returns an empty ledger.
 func New(redis records.Redis, storage Storage, log *slog.Logger) *Ledger {
@@ -94,6 +101,7 @@ func (l *Ledger) Close() {
 
 // flushAll stops at the first group of tenants that all fail, because the others would too.
 func (l *Ledger) flushAll(ctx context.Context, readAll bool) (err error) {
+	l.takeUses()
 	l.mu.Lock()
 	accounts := slices.Collect(maps.Values(l.accounts))
 	l.mu.Unlock()
@@ -130,7 +138,7 @@ func (l *Ledger) collect(a *account, readAll bool) (due bool) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(a.meters) == 0 || len(a.pending) > 0 || a.batch != nil || !a.deleted.IsZero()
+	return len(a.meters) == 0 || a.hasPending() || a.batch != nil || !a.deleted.IsZero()
 }
 
 // flush repeats an unconfirmed batch, and then sends the pending counts.
@@ -169,9 +177,10 @@ func (l *Ledger) nextBatch(a *account) (batch []string, repeated bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	repeated = a.batch != nil
-	if !repeated && len(a.pending) > 0 {
-		a.batch = encodeBatch(l.instance, l.batches.Add(1), a.pending)
+	if !repeated && a.hasPending() {
+		a.batch = encodeBatch(l.instance, l.batches.Add(1), a.pending, a.uses)
 		clear(a.pending)
+		a.uses = nil
 	}
 	return a.batch, repeated
 }
@@ -193,7 +202,7 @@ func (l *Ledger) release(a *account, archived bool) {
 	defer l.mu.Unlock()
 	a.archived = a.archived || archived
 	settled := a.deleted.IsZero() || a.archived && time.Since(a.deleted) >= lateCountsWindow
-	if settled && len(a.meters) == 0 && len(a.pending) == 0 && l.accounts[a.key] == a {
+	if settled && len(a.meters) == 0 && !a.hasPending() && l.accounts[a.key] == a {
 		delete(l.accounts, a.key)
 	}
 }
