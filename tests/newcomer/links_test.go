@@ -106,25 +106,16 @@ func TestGuidesStayShort(t *testing.T) {
 // longPages are the pages of the reference that may still have 5,000 words, and no example. Add none.
 var longPages = []string{
 	"consistency.md",
-	"deployments.md",
 	"diagnosis.md",
-	"http-caching.md",
 	"http.md",
-	"jwt.md",
 	"loaders-js.md",
 	"loaders-process.md",
-	"loaders-wasm.md",
-	"loaders.md",
 	"monitoring.md",
 	"node-modules.md",
-	"postgres.md",
 	"redis.md",
 	"regions.md",
-	"replication.md",
 	"resources.md",
 	"resp.md",
-	"routes.md",
-	"security.md",
 	"tenants.md",
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// producerCase is a rule of docs/reference/http-caching.md on sharing, identity or failures.
+// producerCase is a rule of docs/reference/loader-responses.md on sharing, identity or failures.
 type producerCase struct {
 	rule  string
 	route string // the first segment of the path; see testProducer

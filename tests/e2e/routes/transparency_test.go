@@ -22,7 +22,7 @@ import (
 
 var seeds = flag.Uint64("seeds", 6, "the number of origins that TestProxyIsTransparent generates")
 
-// The headers that the proxy may add or change, as docs/reference/http-caching.md lists them.
+// The headers that the proxy may add or change, as docs/reference/http-forwarding.md lists them.
 var (
 	addedToRequests  = []string{"Via", "X-Forwarded-For", "X-Forwarded-Proto"}
 	addedToResponses = []string{"Cache-Status", "X-Request-Id"}

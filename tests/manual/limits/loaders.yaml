@@ -3,7 +3,7 @@ limits:
   - name: Duration of a call
     field: namespaces.*.loader.limits.timeout
     scope: call
-    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md#when-the-origin-is-slow-or-down).
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).
   - name: Memory of a JavaScript worker, Wasm instance or plug-in
     field: namespaces.*.loader.limits.max-memory
     scope: worker
@@ -43,7 +43,7 @@ limits:
   - name: Duration of a load, with its waits and repeated calls
     field: namespaces.*.loads.timeout
     scope: load
-    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md#when-the-origin-is-slow-or-down).
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).
   - name: Length of a URL
     constant: loaders/internal/weburl.maxLength
     unit: bytes
@@ -108,7 +108,7 @@ limits:
   - name: Futile renewals of an OAuth token in a row
     constant: loaders/capability.futileForAccepting
     scope: secret, namespace and instance
-    beyond: The loader gets the refusal. One more is allowed every 90 minutes. [Most causes have a lower limit](loaders.md#renewals-of-oauth-tokens).
+    beyond: The loader gets the refusal. One more is allowed every 90 minutes. [Most causes have a lower limit](loader-secrets.md#renewals-of-oauth-tokens).
   - name: Wait for the `Retry-After` of a token URL
     constant: loaders/capability.maxRetryAfter
     scope: secret, namespace and instance

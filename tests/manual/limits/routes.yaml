@@ -34,7 +34,7 @@ limits:
   - name: "Variants of a URL, or with `credentials: key` of a URL and one set of credentials"
     constant: internal/httploader.MaxVariants
     scope: key
-    beyond: A new variant is not cached, with the reason `too-many-variants`, until a second request [evicts another](http-caching.md#room-for-variants). Requests with a header that is not known to be harmless have as many more.
+    beyond: A new variant is not cached, with the reason `too-many-variants`, until a second request [evicts another](http-variants.md#room-for-variants). Requests with a header that is not known to be harmless have as many more.
   - name: Different lists of headers in the `Vary` of a URL's variants
     constant: internal/httploader.maxLists
     scope: key
