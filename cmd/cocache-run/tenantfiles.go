@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,7 +29,7 @@ func (a tenantApplyAll) Run(ctx context.Context, s *streams, api *apiClient) err
 	if err != nil {
 		return err
 	}
-	tenants, err := listTenants[tenantState](ctx, api)
+	tenants, err := listTenants[tenantState](ctx, api, url.Values{})
 	if err != nil {
 		return err
 	}

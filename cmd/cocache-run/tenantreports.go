@@ -19,10 +19,11 @@ import (
 
 type tenantList struct{ plane }
 
-// listTenants reads all pages of the list of tenants.
-func listTenants[T any](ctx context.Context, api *apiClient) ([]T, error) {
+// listTenants reads all pages of the list of tenants. It modifies query.
+func listTenants[T any](ctx context.Context, api *apiClient, query url.Values) ([]T, error) {
 	all := []T{}
-	for query := (url.Values{"limit": {"1000"}}); ; {
+	query.Set("limit", "1000")
+	for {
 		var page struct {
 			Tenants []T
 			Next    string
@@ -40,7 +41,7 @@ func listTenants[T any](ctx context.Context, api *apiClient) ([]T, error) {
 
 // Run prints the list.
 func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
-	all, err := listTenants[json.RawMessage](ctx, api)
+	all, err := listTenants[json.RawMessage](ctx, api, url.Values{})
 	if err != nil {
 		return err
 	}
@@ -53,6 +54,7 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 			Name, Plan  string
 			Version     uint64
 			Namespaces  []string
+			Suspended   time.Time
 			Deleting    bool
 			Errors      []problem.Fault
 			Overlaps    []string
@@ -62,6 +64,9 @@ func (l tenantList) Run(ctx context.Context, s *streams, api *apiClient) error {
 			return fmt.Errorf("read the service's response: %w", err)
 		}
 		namespaces := word(t.Deleting, "(being deleted)", strings.Join(t.Namespaces, ", "))
+		if !t.Suspended.IsZero() {
+			namespaces += " (suspended since " + t.Suspended.Format(time.RFC3339) + ")"
+		}
 		if len(t.Errors) > 0 {
 			namespaces += " (not served: " + escapeControls(strings.TrimPrefix(t.Errors[0].String(), "plan: ")) + ")"
 		}
@@ -85,8 +90,10 @@ func (g tenantGet) Run(ctx context.Context, s *streams, api *apiClient) error {
 }
 
 type tenantUsage struct {
-	oneTenant
-	AllRegions bool `help:"Add a row for each region, and their total. It fails if a region does not answer."`
+	Tenant string `arg:"" optional:"" help:"Name of the tenant. Without it, the operator gets one row for each tenant."`
+	sharedAdminAPI
+	AllRegions bool   `help:"With a name, add a row for each region, and their total. It fails if a region does not answer."`
+	Since      string `placeholder:"FILE" help:"Without a name, show the usage since this earlier output of tenant usage --json, also of the tenants that have been deleted."`
 }
 
 type usageCounts struct {
@@ -144,12 +151,20 @@ func (r usageReport) rows() (rows []string) {
 
 // Run prints a row per namespace and the total, and then the same for each earlier tenant of that name.
 func (u tenantUsage) Run(ctx context.Context, s *streams, api *apiClient) error {
+	switch {
+	case u.Tenant == "" && u.AllRegions:
+		return misuse("--all-regions needs a tenant's name; for all tenants, run the command in each region")
+	case u.Tenant == "":
+		return u.showAll(ctx, s, api)
+	case u.Since != "":
+		return misuse("--since reports all tenants; leave out the name")
+	}
 	var report usageReport
 	query := url.Values{}
 	if u.AllRegions {
 		query.Set("regions", "true")
 	}
-	text, err := api.call(ctx, request{method: http.MethodGet, path: u.path("usage"), query: query}, &report)
+	text, err := api.call(ctx, request{method: http.MethodGet, path: oneTenant{Tenant: u.Tenant}.path("usage"), query: query}, &report)
 	if err != nil {
 		return err
 	}

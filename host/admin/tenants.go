@@ -43,7 +43,7 @@ func tenantRoutes() map[place]methods {
 	}
 	add(allTenants, http.MethodGet, http.StatusOK, operation{name: "admin-tenants", params: []string{"after", "limit", "search", "usage"}, run: (*call).listTenants, gives: tenants.Page{}, long: true,
 		does: "List one page of `tenants` in the order of their names, with their `total`, and `next` if there is " +
-			"another page. Each has its `hosts`, and any `errors` and `overlaps`. The page starts `after` a name, and " +
+			"another page. Each has its `id` and `hosts`, and any `suspended`, `errors` and `overlaps`. The page starts `after` a name, and " +
 			"`limit` is its size: 100 by default, and at most 1,000. `search` is a part of a name, or a route's " +
 			"whole host. `usage` adds the usage counters, without storage."})
 	add(allTenants+":export", http.MethodGet, http.StatusOK, operation{name: "admin-export-tenants", run: (*call).exportTenants, gives: text(""),
@@ -72,7 +72,7 @@ func tenantRoutes() map[place]methods {
 			"instance cannot delete its files, it is 202. The removal then continues, and the tenant shows `deleting` " +
 			"until the end."})
 	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", params: []string{"regions"}, run: (*call).tenantUsage, gives: tenants.UsageHistory{},
-		does: "Get a tenant's reads, loads, CPU time, egress and storage on all instances. The operator also gets the " +
+		does: "Get a tenant's reads, hits, loads, CPU time, egress and storage on all instances. The operator also gets the " +
 			"final usage of deleted tenants of that name. `regions` adds the usage in each region, and their `total`."})
 	add(aTenant+"/regions", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-regions", run: (*call).tenantRegions, gives: tenants.Regions{},
 		does: "Ask each other region whether it has the tenant's latest change, which may be its deletion. Only the home region answers."})
@@ -82,6 +82,11 @@ func tenantRoutes() map[place]methods {
 			"operator may do that. `tokens=keep` or `tokens=revoke` decides on the tokens that only this region has. " +
 			"`drop-stores` and `dry-run` work as for PUT. The `outcome` is `replaced`, `sent`, `dismissed` or " +
 			"`unchanged`."})
+	add(aTenant+"/suspend", http.MethodPost, http.StatusOK, operation{name: "admin-suspend-tenant", whole: true, run: setSuspended(true), gives: tenants.Suspension{},
+		does: "Suspend a tenant: its clients get 403 `tenant-suspended`, and its data, tokens and code stay. Only the " +
+			"operator may do that. The response describes the tenant, with `suspended`, `changed` and its `rollout`."})
+	add(aTenant+"/resume", http.MethodPost, http.StatusOK, operation{name: "admin-resume-tenant", whole: true, run: setSuspended(false), gives: tenants.Suspension{},
+		does: "End a tenant's suspension. Only the operator may do that."})
 	add(aTenant+"/tokens", http.MethodPost, http.StatusCreated, operation{name: "admin-issue-token", run: (*call).issueToken, takes: tenants.TokenRequest{}, yaml: true, gives: tenants.IssuedToken{},
 		does: "Issue a token of the tenant. The body has `name`, `scopes`, and optionally `namespaces`, " +
 			"`default-namespace` and `expires`. The `token` is returned only once."})
@@ -176,6 +181,12 @@ func (c *call) tenantRegions() *problem.Problem {
 func (c *call) adoptTenant() *problem.Problem {
 	return c.answerUnless(c.tenants.Adopt(c.Request.Context(), c.caller(), tenants.AdoptRequest{Name: c.path.tenant,
 		Tokens: c.query.Get("tokens"), DropStores: strings.Split(c.query.Get("drop-stores"), ","), DryRun: c.flag("dry-run")}))
+}
+
+func setSuspended(suspended bool) func(*call) *problem.Problem {
+	return func(c *call) *problem.Problem {
+		return c.answerUnless(c.tenants.SetSuspended(c.Request.Context(), c.caller(), c.path.tenant, suspended))
+	}
 }
 
 func (c *call) putTenant() *problem.Problem {

@@ -266,6 +266,8 @@ func (s *session) prepare(k *call, name []byte) error {
 		return problem.Draining()
 	case s.view.Starting:
 		return problem.Starting()
+	case s.client.CheckSuspension(cmd.effect()) != nil:
+		return access.Suspended()
 	case cmd.session != nil: // it names no key, and finds its namespaces itself
 		k.session = s
 		return nil

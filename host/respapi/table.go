@@ -100,6 +100,14 @@ func commands() map[string]*command {
 	return table
 }
 
+// effect is the command's kind, except that GETDEL is more than the invalidation as which it is limited.
+func (cmd *command) effect() account.Operation {
+	if cmd.reveals {
+		return account.Ordinary
+	}
+	return cmd.kind
+}
+
 // ofSets is a row of what set-stores alone have.
 func ofSets(h handler) row { return row{directory.KindSets: h} }
 

@@ -434,7 +434,7 @@ problem:
 
     - 400 invalid-request, invalid-key, invalid-value, invalid-ttl, invalid-version, invalid-tag, invalid-prefix, invalid-ticket, invalid-position, precondition-unsupported, token-in-url
     - 401 unauthorized
-    - 403 forbidden, cross-origin
+    - 403 forbidden, cross-origin, tenant-suspended
     - 404 key-not-found, member-not-found, namespace-not-found, not-found
     - 405 method-not-allowed; 408 request-timeout; 415 unsupported-media-type; 421 misdirected-host
     - 409 not-deployable, not-home-region, version-unavailable, deployment-conflict, rolled-back, wrong-type, version-not-newer, fill-refused, verify-in-progress; 412 precondition-failed; 428 version-required

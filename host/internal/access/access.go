@@ -4,7 +4,8 @@
 //  1. [Request.Authenticate] finds the client's token: in the configuration, among the tenants'
 //     tokens, or by verifying a JWT.
 //  2. [Request.Authorize] checks the scope that the operation needs.
-//  3. [Request.Admit] finds the owner's account, and counts the request as one of its connections.
+//  3. [Request.Admit] finds the owner's account, refuses a suspended tenant, and counts the request
+//     as one of the owner's connections.
 //  4. [Request.Acquire] finds the namespace, and keeps it open until [Request.Release].
 //  5. [Request.TakeKeys] applies the rate limits for keys and waits for a turn on the CPUs, or
 //     [Request.TakeAdminRequest] applies the limit for requests that name none.
@@ -67,6 +68,7 @@ type Request[N any] struct {
 	uncharged  int                // keys since the last turn
 	account    *account.Account   // nil unless the request is a tenant's
 	owner      *account.Account   // account, or else the operator's; may be nil
+	suspended  bool               // account was, when it was found
 	connection account.Connection // zero if the connection outlasts the request
 
 	// Most requests use one namespace, which then needs no allocation.
@@ -202,6 +204,10 @@ func (r *Request[N]) Acquire(ctx context.Context, from Directory[N], name string
 		h.release()
 		return none, problem.NoNamespace()
 	}
+	if r.suspended && deletesData(h.namespace) {
+		h.release()
+		return none, Suspended()
+	}
 	r.latest = h.handle
 	switch h.name = name; {
 	case r.first.name == "":
@@ -229,7 +235,7 @@ func (r *Request[N]) Release() {
 	r.first.release()
 	r.connection.Close()
 	r.account, r.owner = nil, nil
-	r.latest = nil
+	r.latest, r.suspended = nil, false
 	r.uncharged, r.hadTurn = 0, false
 	r.token, r.tokens, r.credential, r.waited, r.first = nil, nil, Credential{}, 0, hold[N]{}
 	if len(r.others) == 0 {

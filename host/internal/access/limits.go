@@ -34,27 +34,38 @@ type RefusalCounter interface {
 	Refused(setting string)
 }
 
+// bookOf returns nil for a Directory without accounts.
+func bookOf(from any) *account.Book {
+	if accounts, ok := from.(Accounts); ok {
+		return accounts.Accounts()
+	}
+	return nil
+}
+
 // findAccount sets the accounts for a tenant, or for the operator if its name is empty.
 func (r *Request[N]) findAccount(from Directory[N], tenant string) {
-	var book *account.Book
-	if accounts, ok := from.(Accounts); ok {
-		book = accounts.Accounts()
-	}
+	book := bookOf(from)
 	r.account = book.Of(tenant)
 	r.owner = cmp.Or(r.account, book.Operator())
+	r.suspended = r.account.IsSuspended()
 }
 
 // Admit counts an authenticated HTTP request as a connection of its token's owner, until Release.
-func (r *Request[N]) Admit(from Directory[N], l account.Listener, request *http.Request, kind account.Operation) (refused *problem.Problem) {
+func (r *Request[N]) Admit(from Directory[N], l account.Listener, request *http.Request, kind account.Operation) *problem.Problem {
 	r.findAccount(from, r.token.Tenant)
-	r.connection, refused = r.owner.Connect(l, request, kind)
-	return refused
+	return r.connect(l, request, kind)
 }
 
 // AdmitVisitor is Admit for a request without a token. It is charged to the owner of the namespace.
-func (r *Request[N]) AdmitVisitor(from Directory[N], namespace string, request *http.Request, kind account.Operation) (refused *problem.Problem) {
+func (r *Request[N]) AdmitVisitor(from Directory[N], namespace string, request *http.Request, kind account.Operation) *problem.Problem {
 	r.findAccount(from, nsname.Parse(namespace).Tenant)
-	r.connection, refused = r.owner.Connect(account.Proxy, request, kind)
+	return r.connect(account.Proxy, request, kind)
+}
+
+func (r *Request[N]) connect(l account.Listener, request *http.Request, kind account.Operation) (refused *problem.Problem) {
+	if refused = r.CheckSuspension(kind); refused == nil {
+		r.connection, refused = r.owner.Connect(l, request, kind)
+	}
 	return refused
 }
 

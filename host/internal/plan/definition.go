@@ -9,7 +9,7 @@ import (
 )
 
 // ReadOnlyFields are the other fields of a tenant's resource. A definition may repeat them, and they are ignored.
-var ReadOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets purging undeleted unsent errors overlaps rollout changed dryRun dropped warnings")
+var ReadOnlyFields = strings.Fields("name id version etag created updated updatedBy tokens secrets suspended purging undeleted unsent errors overlaps rollout changed dryRun dropped warnings")
 
 // DefinitionFields describes a tenant's definition, for its schema. It keeps those of a
 // configuration's fields that Screen lets through.

@@ -30,6 +30,8 @@ type Tenant struct {
 	UpdatedBy string    `json:"updatedBy,omitempty"`
 	Tokens    []Token   `json:"tokens"`
 	Secrets   []Secret  `json:"secrets"`
+	// Suspended is when the operator suspended the tenant. It is zero for a tenant that is served.
+	Suspended time.Time `json:"suspended,omitzero"`
 	// Deleting is set while the data of a deleted tenant is being removed.
 	Deleting bool `json:"deleting,omitempty"`
 	// Purging lists the removed namespaces whose data still exists.
@@ -105,11 +107,13 @@ type Page struct {
 // Summary is one tenant in a Page.
 type Summary struct {
 	Name       string          `json:"name"`
+	ID         string          `json:"id"`
 	Plan       string          `json:"plan"`
 	Version    int             `json:"version"`
 	Namespaces []string        `json:"namespaces"`
 	Created    time.Time       `json:"created,omitzero"`
 	Updated    time.Time       `json:"updated,omitzero"`
+	Suspended  time.Time       `json:"suspended,omitzero"` // as in Tenant
 	Deleting   bool            `json:"deleting,omitempty"`
 	Errors     []problem.Fault `json:"errors,omitempty"`   // as in Tenant
 	Overlaps   []string        `json:"overlaps,omitempty"` // as in Tenant
@@ -122,6 +126,7 @@ type Summary struct {
 // Counters are the part of a tenant's usage that needs no scan of Redis.
 type Counters struct {
 	Reads       uint64  `json:"reads"`
+	Hits        uint64  `json:"hits"`
 	Writes      uint64  `json:"writes"`
 	Loads       uint64  `json:"loads"`
 	CPUSeconds  float64 `json:"cpuSeconds"`

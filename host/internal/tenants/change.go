@@ -146,6 +146,9 @@ func (m *Manager) apply(ctx context.Context, c change) (r catalog.Record, _ *pro
 			return nil, refused
 		}
 		before = m.latest(c.tenant)
+		if before.IsSuspended() && !c.caller.Operator { // the request was admitted before this instance knew
+			return nil, access.Suspended()
+		}
 		r = before.Next()
 		refused := checkRegion(cfg.Region, c, r)
 		if refused != nil {

@@ -24,7 +24,7 @@ func etagOf(r catalog.Record) string {
 
 func describe(r catalog.Record) Tenant {
 	t := Tenant{Name: r.Name, ID: r.ID, Version: r.Version, Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), UpdatedBy: r.UpdatedBy,
-		Tokens: []Token{}, Secrets: []Secret{}, Deleting: r.Deleted, Purging: r.Purge}
+		Tokens: []Token{}, Secrets: []Secret{}, Suspended: r.SuspendedAt(), Deleting: r.Deleted, Purging: r.Purge}
 	if !r.Deleted {
 		_ = json.Unmarshal(r.Definition, &t.Definition) // it was valid when it was stored
 		t.Plan, t.ETag = r.Plan, etagOf(r)
@@ -192,16 +192,16 @@ func (m *Manager) List(ctx context.Context, c Caller, q Query) (Page, *problem.P
 			u, err := m.opts.Usage.Report(ctx, r.Name, r.ID, nil)
 			q.Usage = err == nil // after a failure, the other tenants would only repeat the timeout
 			if q.Usage {
-				counters = &Counters{Reads: u.Reads, Writes: u.Writes, Loads: u.Loads, CPUSeconds: u.CPUSeconds, EgressBytes: u.EgressBytes}
+				counters = &Counters{Reads: u.Reads, Hits: u.Hits, Writes: u.Writes, Loads: u.Loads, CPUSeconds: u.CPUSeconds, EgressBytes: u.EgressBytes}
 			}
 		}
 		var stored *int64
 		if q.Stored != nil {
 			stored = q.Stored(r.Name, r.ID)
 		}
-		page.Tenants = append(page.Tenants, Summary{Name: r.Name, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.NamespaceNames()...),
+		page.Tenants = append(page.Tenants, Summary{Name: r.Name, ID: r.ID, Plan: r.Plan, Version: r.Version, Namespaces: append([]string{}, r.NamespaceNames()...),
 			Created: catalog.TimeOf(r.Created), Updated: catalog.TimeOf(r.Updated), Deleting: r.Deleted, Errors: faults, Overlaps: m.overlaps(ctx, c, r),
-			Hosts: r.Hosts, Usage: counters, StoredBytes: stored})
+			Suspended: r.SuspendedAt(), Hosts: r.Hosts, Usage: counters, StoredBytes: stored})
 	}
 	return page, refused
 }

@@ -103,6 +103,7 @@ func (m *Manager) Put(ctx context.Context, c Caller, req PutRequest) (Applied, *
 		result.IsNew = r.ID == ""
 		if result.IsNew {
 			r.ID, r.Name, r.Created = id, req.Name, r.Revision
+			t.ClearInheritedSuspension(r)
 		}
 		if req.DryRun && r.PurgeAfter != 0 { // the real request would have these removed first
 			r.Purge = nil
@@ -216,6 +217,9 @@ func (m *Manager) propose(cfg *config.Config, c Caller, name string, before cata
 	root = root.WithoutExtensions()
 	if n := root.Get("secrets"); n != nil && n.Kind != document.List {
 		r.FailKey(n, "cannot be set in a definition; store each one with PUT …/secrets/NAME")
+	}
+	if n := root.Get("suspended"); n != nil && !strings.Contains(n.Text, ":") { // it is not the time that tenant get prints
+		r.FailKey(n, "cannot be set in a definition; use tenant suspend and tenant resume")
 	}
 	r.Section(root.Without(plan.ReadOnlyFields...), field.Section{
 		{Name: "plan", Required: before.ID == "", Doc: "the name of a plan", Value: field.Text(&next.Plan)},

@@ -34,6 +34,10 @@ func TestFleet(t *testing.T) {
 		t.Parallel()
 		testTenantAPI(t, binary)
 	})
+	t.Run("suspension", func(t *testing.T) {
+		t.Parallel()
+		testSuspension(t, binary)
+	})
 	for _, mode := range []string{"standalone", "cluster", "embedded"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()

@@ -99,6 +99,10 @@ func testRelease(t *testing.T, release released.Release, current string, current
 		parallel(t, "repeated deployments in regions", func(t *testing.T) { testRepeatedDeploymentsInRegions(t, old, current) })
 		parallel(t, "crashed member", func(t *testing.T) { testCrashedMember(t, old, current) })
 	}
+	if release == released.Version("0.6.0") { // it keeps a suspension, but ignores it
+		parallel(t, "suspension", func(t *testing.T) { testSuspension(t, old, current) })
+		parallel(t, "suspension in regions", func(t *testing.T) { testSuspensionInRegions(t, old, current) })
+	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) {
 			wantSuperset(t, list(t, old), currentSurfaces.get(name, func() surface { return list(t, current) }))

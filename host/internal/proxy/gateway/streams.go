@@ -16,8 +16,8 @@ import (
 const routeCheckInterval = 500 * time.Millisecond
 
 // WatchStream implements httpcache.Client. It ends a tenant's stream when its route no longer leads
-// to its namespace: the tenant was deleted, has changed the route, or has lost a grant. Otherwise a
-// removed tenant's origin could reach its visitors for ever.
+// to its namespace: the tenant was deleted or suspended, has changed the route, or has lost a grant.
+// Otherwise a removed tenant's origin could reach its visitors for ever.
 func (x *exchange) WatchStream(end func()) (stop func()) {
 	namespace := x.route.Namespace
 	name := nsname.Parse(namespace)
@@ -32,7 +32,7 @@ func (x *exchange) WatchStream(end func()) (stop func()) {
 	var check func()
 	check = func() {
 		route, _ := router.Match(host, path, false)
-		gone := route == nil || route.Namespace != namespace || offline(namespaces, name)
+		gone := route == nil || route.Namespace != namespace || access.IsSuspended(namespaces, name.Tenant) || offline(namespaces, name)
 		mu.Lock()
 		defer mu.Unlock()
 		switch {

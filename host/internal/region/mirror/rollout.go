@@ -110,6 +110,8 @@ func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, 
 			r.State, r.Error = "unreachable", shown(a.err, operator)
 		case theirs.Own:
 			r.State = "differs"
+		case own.Suspended && !theirs.Suspended && catalog.Parse(theirs.Record).IsSuspended():
+			r.State, r.Error = "refused", catalog.IgnoresSuspension
 		case theirs.Refusal != "" && (theirs.Digest == own.Digest || theirs.Digest == 0):
 			r.State, r.Error = "refused", theirs.Refusal
 		case theirs.Digest != own.Digest || theirs.Pending:
@@ -162,7 +164,7 @@ func (m *Mirror) tenantState(ctx context.Context, name string) (*state, error) {
 	}
 	r := e.Record()
 	complete, refusal, err := m.opts.Rollouts.Served(ctx, e.ID)
-	s := &state{Digest: r.SharedDigest(), Record: e.Stored, Own: r.Link.Home == "", Refusal: refusal,
+	s := &state{Digest: r.SharedDigest(), Record: e.Stored, Own: r.Link.Home == "", Refusal: refusal, Suspended: r.IsSuspended(),
 		Pending: !complete || slices.ContainsFunc(r.Purge, r.IsBeingReplaced)}
 	if len(conflicts) > 0 {
 		s.Overlap = conflicts[0].String()

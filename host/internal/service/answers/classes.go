@@ -24,7 +24,7 @@ const (
 
 // classes has every code of docs/reference/errors.md.
 var classes = byCode(map[Class]string{
-	OfService: "draining internal issuer-unavailable namespace-unavailable starting storage-quota-exceeded tenants-unavailable",
+	OfService: "draining internal issuer-unavailable namespace-unavailable starting storage-quota-exceeded tenant-suspended tenants-unavailable",
 	OfNamespace: "join-failed l1-unavailable load-timeout loader-failed loader-limit loader-retry max-lag-exceeded overloaded " +
 		"rate-limited value-corrupt write-failed",
 	// Anybody can cause loop-detected and position-timeout with a header.

@@ -28,6 +28,7 @@ var anonymousCodes = map[string]string{
 	"purge-forbidden":     ownMessage,
 	"request-timeout":     ownMessage,
 	"starting":            ownMessage,
+	"tenant-suspended":    ownMessage,
 
 	"join-failed":   sourceFailed,
 	"load-timeout":  sourceFailed,

@@ -133,6 +133,9 @@ func (kind Operation) Allowance(limit *tenant.Quota) *tenant.Quota {
 	}
 }
 
+// IsSuspended reports whether the tenant was suspended when Book.Of last returned the account.
+func (a *Account) IsSuspended() bool { return a != nil && a.limits.Load().Suspended }
+
 // TakeKeys counts keys of any namespace. Its error wraps a *tenant.LimitedError.
 func (a *Account) TakeKeys(kind Operation, keys int) error {
 	if a == nil {

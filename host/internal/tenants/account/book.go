@@ -21,13 +21,14 @@ import (
 	"github.com/cocache/cocache/internal/buffers"
 )
 
-// Terms are what the configuration grants to one tenant.
+// Terms are what the operator grants to one tenant.
 type Terms struct {
 	ID     string // empty if there is no such tenant
 	Plan   string
 	Limits plan.Limits
 	// MaxInflightBytes limits the bodies of the tenant's running requests.
 	MaxInflightBytes int64
+	Suspended        bool
 }
 
 // Ledger adds to the usage reports. An empty namespace stands for the tenant as a whole.

@@ -13,11 +13,12 @@ import (
 // Entry is one revision of a record in memory. An idle tenant has little more than its stored text.
 // The exported fields never change.
 type Entry struct {
-	ID, Name string
-	Plan     string
-	Stored   string // the signed record
-	created  int64
-	copied   bool // it belongs to a home region
+	ID, Name  string
+	Plan      string
+	Stored    string // the signed record
+	created   int64
+	copied    bool // it belongs to a home region
+	suspended bool
 
 	copies [2]records.Span // where each replica has a revision of it; guarded by the store's turn
 

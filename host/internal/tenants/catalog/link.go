@@ -152,6 +152,9 @@ func (r Record) SharedDigest() uint64 {
 		for _, name := range slices.Sorted(maps.Keys(r.Secrets)) {
 			write(name, r.Secrets[name].Updated)
 		}
+		if r.IsSuspended() { // otherwise the digest is that of release 0.6.0
+			write(suspendedMark)
+		}
 	}
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }

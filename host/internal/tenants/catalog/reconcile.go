@@ -224,6 +224,9 @@ func (k keyring) differences(a, b Record) string {
 	if !slices.EqualFunc(a.Tokens, b.Tokens, func(a, b Token) bool { return a.digest() == b.digest() }) {
 		parts = append(parts, "tokens")
 	}
+	if a.IsSuspended() != b.IsSuspended() {
+		parts = append(parts, "suspension")
+	}
 	own, ownErr := k.decryptAll(a)
 	other, otherErr := k.decryptAll(b)
 	if cmp.Or(ownErr, otherErr) != nil || !maps.Equal(own, other) {

@@ -27,7 +27,8 @@ type Revocations struct {
 	Format int `json:"v"`
 	// Tenant is a digest of the name, because the record of a deleted tenant loses that.
 	Tenant string `json:"tenant"`
-	// Tokens has the revision that revoked each token, by the start of its digest.
+	// Tokens has the revision that revoked each token, by the start of its digest. It also has the marks
+	// of a suspension (see suspension.go).
 	Tokens map[string]int64 `json:"tokens,omitempty"`
 	// Forgotten is the revision of the latest revocation that Tokens no longer has.
 	Forgotten int64 `json:"forgotten,omitempty"`

@@ -144,7 +144,7 @@ func (s *store) accept(stored string, r Record) *Entry {
 // install makes a revision the current one, and notes that the replicas lack it.
 func (s *store) install(stored string, r Record) *Entry {
 	var old Record
-	e := &Entry{ID: r.ID, Name: r.Name, Plan: r.Plan, created: r.Created, copied: r.Link.Home != ""}
+	e := &Entry{ID: r.ID, Name: r.Name, Plan: r.Plan, created: r.Created, copied: r.Link.Home != "", suspended: r.IsSuspended()}
 	known := s.entries[r.ID]
 	if known != nil {
 		if known.Stored == stored {

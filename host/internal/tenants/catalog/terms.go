@@ -18,5 +18,5 @@ func (c *Catalog) Terms(name string) account.Terms {
 	}
 	cfg := c.Config()
 	return account.Terms{ID: e.ID, Plan: e.Plan, Limits: cmp.Or(cfg.Tenants.Plans[e.Plan], defaultPlan).Limits,
-		MaxInflightBytes: cfg.Limits.MaxInflightBytes}
+		MaxInflightBytes: cfg.Limits.MaxInflightBytes, Suspended: e.suspended}
 }

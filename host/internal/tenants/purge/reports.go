@@ -54,6 +54,8 @@ type Progress struct {
 	// Unstarted names the tenants whose latest loaders it does not run. Each has the reason, or "" while
 	// the loaders are being opened. Release 0.4.0 does not have this field.
 	Unstarted map[string]string `json:"unstarted,omitempty"`
+	// Suspends is set by the releases that refuse a suspended tenant's clients. Release 0.6.0 does not.
+	Suspends bool `json:"suspends,omitempty"`
 }
 
 // stageOf returns the stage of a tenant's removal, whose record ends at a position.
@@ -97,7 +99,7 @@ func (q *Queue) ownReport() Progress {
 	if len(q.local) == 0 {
 		q.settled = q.seen
 	}
-	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Settled: q.settled}
+	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Settled: q.settled, Suspends: true}
 	p.Unstarted = q.unstarted() // after the position, so that it reflects every change before that
 	p.Basis, p.Questions = q.basis(), slices.Sorted(maps.Keys(q.questions))
 	if q.verdictsBasis == p.Basis {

@@ -110,6 +110,8 @@ func (q *Queue) Rollout(ctx context.Context, id string) ([]Rollout, error) {
 		for _, p := range reports {
 			v := p.Verdicts[id]
 			switch {
+			case r.IsSuspended() && !p.Suspends:
+				v = Verdict{Revision: r.Revision, Refusal: catalog.IgnoresSuspension}
 			case p.Basis == "" || r.Deleted:
 				v = Verdict{Revision: r.Revision}
 			case p.Basis == basis || p.ID == q.opts.Self.ID:

@@ -173,7 +173,7 @@ func (l *Ledger) tryToArchive(ctx context.Context, a *account) error {
 		}
 		u := t.statement(a.tenant)
 		l.log.Info("final usage of a deleted tenant", "tenant", a.tenant, "id", a.id,
-			"reads", u.Reads, "writes", u.Writes, "loads", u.Loads, "cpuSeconds", u.CPUSeconds, "egressBytes", u.EgressBytes, "adminRequests", u.AdminRequests)
+			"reads", u.Reads, "writes", u.Writes, "loads", u.Loads, "cpuSeconds", u.CPUSeconds, "egressBytes", u.EgressBytes, "adminRequests", u.AdminRequests, "hits", u.Hits)
 	}
 	if text == "" {
 		return nil

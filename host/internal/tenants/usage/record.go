@@ -30,6 +30,7 @@ const (
 	sentBytes
 	receivedBytes
 	adminRequests
+	hits // release 0.6.0 keeps them, but does not count its own
 	countsPerNamespace
 )
 
@@ -45,6 +46,7 @@ func (c counts) plus(other counts) counts {
 func countsOf(f figures.Figures) (c counts) {
 	t := totals.Of(f)
 	c[reads], c[writes], c[loads] = t.Reads, t.Writes, t.Loads
+	c[hits] = t.MemoryHits + t.RedisHits
 	if l := f.Loader; l != nil {
 		c[cpuMicroseconds], c[sentBytes], c[receivedBytes] = uint64(l.CPUTime/time.Microsecond), l.SentBytes, l.ReceivedBytes
 	}

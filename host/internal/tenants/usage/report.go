@@ -17,6 +17,7 @@ type Storage interface {
 // Usage is that of a tenant or of one of its namespaces. All fields but StorageBytes only grow.
 type Usage struct {
 	Reads      uint64  `json:"reads"`  // keys
+	Hits       uint64  `json:"hits"`   // the reads that memory or Redis answered
 	Writes     uint64  `json:"writes"` // keys, including invalidations
 	Loads      uint64  `json:"loads"`  // keys
 	CPUSeconds float64 `json:"cpuSeconds"`
@@ -72,6 +73,7 @@ func (l *Ledger) Report(ctx context.Context, tenant, id string, namespaces []str
 // Add adds other's figures to u's.
 func (u *Usage) Add(other Usage) {
 	u.Reads += other.Reads
+	u.Hits += other.Hits
 	u.Writes += other.Writes
 	u.Loads += other.Loads
 	u.CPUSeconds += other.CPUSeconds
@@ -109,6 +111,6 @@ func (l *Ledger) read(ctx context.Context, key string) (record, error) {
 }
 
 func (c counts) usage(storageBytes int64) Usage {
-	return Usage{Reads: c[reads], Writes: c[writes], Loads: c[loads], CPUSeconds: float64(c[cpuMicroseconds]) / 1e6,
+	return Usage{Reads: c[reads], Hits: c[hits], Writes: c[writes], Loads: c[loads], CPUSeconds: float64(c[cpuMicroseconds]) / 1e6,
 		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes}
 }

@@ -1,0 +1,171 @@
+package main
+
+// This file reports the usage of all tenants. The service keeps only totals, so a period is the difference
+// from an earlier report. Every report has the totals, and can therefore begin the next period.
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/cocache/cocache/host/admin/top"
+)
+
+const allUsageVersion = 1
+
+// allUsage is the output of --json, and the input of --since.
+type allUsage struct {
+	Version int        `json:"version"`
+	Time    time.Time  `json:"time"`
+	Since   time.Time  `json:"since,omitzero"`
+	Tenants []usageRow `json:"tenants"`
+}
+
+// usageRow is one tenant. Its fields up to StoredBytes are those of the API's list.
+type usageRow struct {
+	Name        string    `json:"name"`
+	ID          string    `json:"id"`
+	Plan        string    `json:"plan"`
+	Suspended   time.Time `json:"suspended,omitzero"`
+	Total       *counters `json:"usage"`
+	StoredBytes *int64    `json:"storedBytes,omitempty"`
+	Deleted     bool      `json:"deleted,omitempty"`
+	Period      *counters `json:"period,omitempty"`
+}
+
+// counters are the parts of a tenant's usage that only grow.
+type counters struct {
+	Reads       int64   `json:"reads"`
+	Hits        int64   `json:"hits"`
+	Writes      int64   `json:"writes"`
+	Loads       int64   `json:"loads"`
+	CPUSeconds  float64 `json:"cpuSeconds"`
+	EgressBytes int64   `json:"egressBytes"`
+}
+
+// since returns false if a counter has fallen.
+func (c counters) since(earlier counters) (counters, bool) {
+	d := counters{
+		Reads: c.Reads - earlier.Reads, Hits: c.Hits - earlier.Hits, Writes: c.Writes - earlier.Writes, Loads: c.Loads - earlier.Loads,
+		CPUSeconds: math.Round((c.CPUSeconds-earlier.CPUSeconds)*1e6) / 1e6, EgressBytes: c.EgressBytes - earlier.EgressBytes,
+	}
+	return d, min(d.Reads, d.Hits, d.Writes, d.Loads, d.EgressBytes) >= 0 && d.CPUSeconds >= 0
+}
+
+func (u tenantUsage) showAll(ctx context.Context, s *streams, api *apiClient) error {
+	report := allUsage{Version: allUsageVersion, Time: time.Now().UTC().Truncate(time.Second), Tenants: []usageRow{}}
+	listed, err := listTenants[struct {
+		usageRow
+		Deleting bool
+	}](ctx, api, url.Values{"usage": {"true"}})
+	if err != nil {
+		return err
+	}
+	for _, t := range listed {
+		switch {
+		case t.Deleting: // addPeriods reads its final usage
+		case t.ID == "":
+			return fmt.Errorf("the service at %s must be release 0.7.0 or later to report all tenants", api.address)
+		case t.Total == nil:
+			return fmt.Errorf("the service cannot read the usage of tenant %s from Redis", escapeControls(t.Name))
+		default:
+			report.Tenants = append(report.Tenants, t.usageRow)
+		}
+	}
+	if u.Since != "" {
+		if err := report.addPeriods(ctx, s, api, u.Since); err != nil {
+			return err
+		}
+	}
+	if u.JSON {
+		return writeJSON(s.out, report)
+	}
+	rows := []string{"TENANT\tPLAN\tREADS\tHITS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED\tSTATE"}
+	for _, t := range report.Tenants {
+		c := cmp.Or(t.Period, t.Total)
+		state := word(t.Deleted, "deleted", word(t.Suspended.IsZero(), "active", "suspended"))
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%d\t%.3f\t%d\t%s\t%s", escapeControls(t.Name), escapeControls(t.Plan),
+			c.Reads, c.Hits, c.Writes, c.Loads, c.CPUSeconds, c.EgressBytes, top.Size(t.StoredBytes), state))
+	}
+	return writeTable(s.out, rows)
+}
+
+// addPeriods subtracts an earlier report by tenant ID, and adds the tenants that have been deleted since.
+func (r *allUsage) addPeriods(ctx context.Context, s *streams, api *apiClient, file string) error {
+	earlier, err := readAllUsage(file)
+	if err != nil {
+		return err
+	}
+	r.Since = earlier.Time
+	exists, before := map[string]bool{}, map[string]counters{}
+	for _, t := range r.Tenants {
+		exists[t.ID] = true
+	}
+	for _, t := range earlier.Tenants {
+		before[t.ID] = *t.Total
+		if exists[t.ID] || t.Deleted {
+			continue
+		}
+		final, err := finalUsage(ctx, api, t)
+		switch {
+		case err != nil:
+			return fmt.Errorf("read the final usage of tenant %s: %w", escapeControls(t.Name), err)
+		case final == nil:
+			_, _ = fmt.Fprintf(s.err, "warning: tenant %s is left out, because this region has no usage for its ID\n", escapeControls(t.Name))
+		default:
+			r.Tenants = append(r.Tenants, usageRow{Name: t.Name, ID: t.ID, Plan: t.Plan, Total: final, Deleted: true})
+		}
+	}
+	slices.SortStableFunc(r.Tenants, func(a, b usageRow) int { return cmp.Compare(a.Name, b.Name) })
+	for i, t := range r.Tenants {
+		period, ok := t.Total.since(before[t.ID])
+		if !ok { // never charge for usage that may belong to the earlier period
+			_, _ = fmt.Fprintf(s.err, "warning: the usage of tenant %s has fallen, so Redis has lost it; its period counts as 0\n", escapeControls(t.Name))
+			period = counters{}
+		}
+		r.Tenants[i].Period = &period
+	}
+	return nil
+}
+
+func readAllUsage(file string) (report allUsage, _ error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return report, err
+	}
+	err = json.Unmarshal(text, &report)
+	incomplete := report.Time.IsZero() || report.Tenants == nil || slices.ContainsFunc(report.Tenants, func(t usageRow) bool { return t.Total == nil })
+	if err != nil || incomplete || report.Version != allUsageVersion {
+		return report, fmt.Errorf("%s is not a report of version %d, as tenant usage --json prints it for all tenants", file, allUsageVersion)
+	}
+	return report, nil
+}
+
+// finalUsage returns the totals of a deleted tenant, whose name may be another's by now. It returns nil if they have expired.
+func finalUsage(ctx context.Context, api *apiClient, t usageRow) (*counters, error) {
+	type statement struct {
+		counters
+		ID string
+	}
+	var history struct {
+		statement
+		Earlier []statement
+	}
+	_, err := api.call(ctx, request{method: http.MethodGet, path: oneTenant{Tenant: t.Name}.path("usage")}, &history)
+	if err != nil && problemCode(err) != "tenant-not-found" {
+		return nil, err
+	}
+	for _, found := range append(history.Earlier, history.statement) {
+		if found.ID == t.ID {
+			return &found.counters, nil
+		}
+	}
+	return nil, nil
+}
