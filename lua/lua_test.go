@@ -15,7 +15,7 @@ var scripts = map[string]string{
 	"read": Read, "fill": Fill, "release": Release, "reclaim": Reclaim, "put": Put, "invalidate": Invalidate, "probe": Probe,
 	"transfer": Transfer, "delete": Delete, "put-if-match": PutIfMatch, "put-if-newer": PutIfNewer, "drop-if-newer": DropIfNewer,
 	"set-read": SetRead, "set-add": SetAdd, "set-remove": SetRemove, "set-replace": SetReplace,
-	"witness": Witness, "tag": Tag, "tag-expiry": TagExpiry, "journal": Journal, "retain": Retain, "expire": Expire, "outline": Outline, "discard": Discard,
+	"witness": Witness, "tag": Tag, "expire-tag": ExpireTag, "tag-expiry": TagExpiry, "journal": Journal, "retain": Retain, "expire": Expire, "outline": Outline, "discard": Discard,
 	"swap": Swap, "classify": Classify, "invalidate-copies": InvalidateCopies, "prefixes": Prefixes,
 }
 

@@ -7,7 +7,11 @@ var (
 	//go:embed witness.lua
 	Witness string
 	//go:embed tag.lua
-	Tag string
+	tagSource string
+	Tag       = withIncludes(tagSource)
+	//go:embed expire-tag.lua
+	expireTagSource string
+	ExpireTag       = withIncludes(expireTagSource)
 	//go:embed tag-expiry.lua
 	TagExpiry string
 	//go:embed journal.lua

@@ -96,7 +96,11 @@ func (s *sheet) entry(e entryDetails, state string) {
 // invalidations adds a line for each one, and says what the log may lack.
 func (s *sheet) invalidations(log invalidationLog) {
 	for _, e := range log.Entries {
-		what := e.Kind + word(e.Text == "", "", ` "`+e.Text+`"`) + " invalidated by " + e.Sender
+		kind, verb := e.Kind, "invalidated"
+		if e.Kind == "tag-expiry" {
+			kind, verb = "tag", "expired"
+		}
+		what := kind + word(e.Text == "", "", ` "`+e.Text+`"`) + " " + verb + " by " + e.Sender
 		s.line("history", timeAndAge(e.Time), what+word(e.Count > 1, fmt.Sprintf(" (%d times)", e.Count), ""))
 	}
 	if len(log.Entries) == 0 {

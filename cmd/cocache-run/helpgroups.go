@@ -67,6 +67,7 @@ var helpGroups = []struct {
 			"cocache-run invalidate pages --prefix /blog/",
 		}},
 		{"invalidate-tag", "Invalidate the entries that have a tag", []string{"cocache-run invalidate-tag products category:kitchen"}},
+		{"expire-tag", "Renew the entries that have a tag, without making readers wait", []string{"cocache-run expire-tag pages template:article"}},
 		{"invalidate-all", "Invalidate every entry of a namespace", []string{
 			"cocache-run invalidate-all users",
 			"cocache-run invalidate-all --all-namespaces",

@@ -100,6 +100,21 @@ func (i invalidateTag) Run(ctx context.Context, io *streams, api *apiClient) err
 	return api.invalidate(ctx, io, i.Namespace, "invalidate-tags", "tags", i.Tags)
 }
 
+type expireTag struct {
+	Namespace string   `arg:"" help:"Namespace that has tags: true."`
+	Tags      []string `arg:"" name:"tag" sep:"none" help:"Tags to expire."`
+	tenantAPI
+}
+
+// Run expires the tags.
+func (e expireTag) Run(ctx context.Context, io *streams, api *apiClient) error {
+	api.moreHint = proxyNeedsFile
+	return api.invalidate(ctx, io, e.Namespace, expireOperation, "tags", e.Tags)
+}
+
+// expireOperation is the batch that expires its items. All others invalidate them.
+const expireOperation = "expire-tags"
+
 // batchRequest posts a list of keys, tags or prefixes to batch/{operation}.
 func batchRequest(namespace, operation, field string, list []string) request {
 	names := make([]jsonform.Name, len(list))
@@ -115,6 +130,9 @@ func batchRequest(namespace, operation, field string, list []string) request {
 type invalidations struct {
 	Items    []invalidation `json:"items"`
 	Position string         `json:"position,omitempty"`
+	Notice   string         `json:"notice,omitempty"`
+
+	isExpiry bool
 }
 
 type invalidation struct {
@@ -143,7 +161,7 @@ func (c *apiClient) invalidate(ctx context.Context, io *streams, namespace, oper
 		if err != nil {
 			return outcomes, err
 		}
-		outcomes.Position = response.Header.Get(positionHeader)
+		outcomes.Position, outcomes.isExpiry = response.Header.Get(positionHeader), operation == expireOperation
 		err = c.decode(body, &outcomes)
 		return outcomes, err
 	})
@@ -187,6 +205,7 @@ func (c *apiClient) invalidateInParts(ctx context.Context, io *streams, what str
 			done += len(batch)
 			all.Items = append(all.Items, outcomes.Items...)
 			all.Position = cmp.Or(outcomes.Position, all.Position) // it covers the earlier writes
+			all.Notice, all.isExpiry = outcomes.Notice, outcomes.isExpiry
 		case isTooLarge(err) && len(batch) > 1:
 			size, err = len(batch)/2, nil
 		case refused && p.Status == http.StatusTooManyRequests:
@@ -212,16 +231,19 @@ func isTooLarge(err error) bool {
 // showInvalidations prints the outcomes, and fails unless each item was invalidated or queued.
 func (c *apiClient) showInvalidations(io *streams, outcomes invalidations, what string) (err error) {
 	var text strings.Builder
-	failed := 0
+	failed, done := 0, word(outcomes.isExpiry, "expired", "invalidated")
 	for _, item := range outcomes.Items {
-		result := "invalidated"
+		result := done
 		if item.Status == http.StatusAccepted {
-			result = "queued until Redis is available"
+			result = word(outcomes.isExpiry, "queued as an invalidation", "queued") + " until Redis is available"
 		} else if item.Status != http.StatusNoContent {
 			result = fmt.Sprintf("%s (%s)", item.Detail, item.Code)
 			failed++
 		}
 		text.WriteString(escapeControls(fmt.Sprintf("%s%s%s: %s\n", readableName(item.Key), readableName(item.Tag), readableName(item.Prefix), result)))
+	}
+	if outcomes.Notice != "" && failed < len(outcomes.Items) {
+		text.WriteString(escapeControls("note: " + outcomes.Notice + "\n"))
 	}
 	if c.json {
 		err = writeJSON(io.out, outcomes)
@@ -229,7 +251,7 @@ func (c *apiClient) showInvalidations(io *streams, outcomes invalidations, what 
 		_, err = fmt.Fprint(io.out, text.String()+positionLine(outcomes.Position))
 	}
 	if failed > 0 {
-		return fmt.Errorf("%d of %d %s were not invalidated", failed, len(outcomes.Items), what)
+		return fmt.Errorf("%d of %d %s were not %s", failed, len(outcomes.Items), what, done)
 	}
 	return err
 }

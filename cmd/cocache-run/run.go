@@ -58,6 +58,7 @@ type commands struct {
 	Drain         drain          `cmd:"" help:"Shut down a running service after its in-flight requests finish."`
 	InvalidateAll invalidateAll  `cmd:"" help:"Invalidate every entry of a namespace, in Redis and in every instance."`
 	InvalidateTag invalidateTag  `cmd:"" help:"Invalidate every entry that has one of the given tags, in Redis and in every instance."`
+	ExpireTag     expireTag      `cmd:"" help:"Expire every entry that has one of the given tags. Within stale-while-revalidate, readers get the old value while one load renews it. Within stale-if-error, they get it if that load fails. Use invalidate-tag for data that was deleted, or that readers may no longer see."`
 	Purge         purgeCommand   `cmd:"" help:"Delete a namespace's entries, tags, deployments, log and disk copies, also after its removal."`
 	Inherit       inheritCommand `cmd:"" help:"Let a namespace that was removed and added again run its earlier deployments."`
 	Diagnose      diagnose       `cmd:"" help:"Name the cause of a low hit ratio, of failures or of slow loads, and the setting that would help."`

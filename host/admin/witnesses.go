@@ -12,7 +12,7 @@ type ExplainedWitness struct {
 	Namespace string `json:"namespace,omitempty"`
 	Tag       any    `json:"tag,omitempty"`
 	Key       any    `json:"key,omitempty"`
-	State     string `json:"state"` // holds, renewed, changed, pending or unknown
+	State     string `json:"state"` // holds, renewed, expired, changed, pending or unknown
 }
 
 // addValidity lists the entry's tags, including those of its dependencies, and its dependencies.

@@ -102,6 +102,20 @@ type TagInvalidator interface {
 	InvalidateTags(ctx context.Context, tags []string) []cache.Invalidation
 }
 
+// tagExpirer is a TagInvalidator that can also expire entries.
+type tagExpirer interface {
+	ExpireTags(ctx context.Context, tags []string) []cache.Invalidation
+}
+
+// ExpireTags expires the entries that have one of the tags, or invalidates them if Tags has no method
+// ExpireTags. Tags must not be nil.
+func (o Offer) ExpireTags(ctx context.Context, tags []string) []cache.Invalidation {
+	if expirer, ok := o.Tags.(tagExpirer); ok {
+		return expirer.ExpireTags(ctx, tags)
+	}
+	return o.Tags.InvalidateTags(ctx, tags)
+}
+
 // PrefixInvalidator invalidates entries by the start of their keys.
 type PrefixInvalidator interface {
 	InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation

@@ -31,5 +31,5 @@ func (c *call) invalidatePrefix() *problem.Problem {
 }
 
 func (c *call) batchInvalidatePrefixes() *problem.Problem {
-	return c.invalidateGroups("prefixes", c.space.Prefixes.InvalidatePrefixes, func(prefix *jsonform.Name) groupItem { return groupItem{Prefix: prefix} })
+	return c.invalidateGroups("prefixes", c.space.Prefixes.InvalidatePrefixes, func(prefix *jsonform.Name) groupItem { return groupItem{Prefix: prefix} }, "")
 }

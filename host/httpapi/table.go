@@ -107,6 +107,8 @@ func table() map[target.Resource]map[string]operation {
 		target.Release:                 {http.MethodPost: releaseOperation},
 		target.Tag:                     {http.MethodDelete: invalidateTagOperation},
 		target.BatchInvalidateTags:     {http.MethodPost: invalidateTagsOperation},
+		target.ExpireTag:               {http.MethodPost: expireTagOperation},
+		target.BatchExpireTags:         {http.MethodPost: expireTagsOperation},
 		target.Prefix:                  {http.MethodDelete: invalidatePrefixOperation},
 		target.BatchInvalidatePrefixes: {http.MethodPost: invalidatePrefixesOperation},
 		target.BatchGet: {http.MethodPost: {name: "batch-get", batch: true, reads: true, params: variantParameters, does: rows{

@@ -24,6 +24,8 @@ const tagsHeader = "Cocache-Tags"
 var (
 	invalidateTagOperation  = operation{name: "invalidate-tag", kind: account.Invalidation, does: withTags((*call).invalidateTag)}
 	invalidateTagsOperation = operation{name: "batch-invalidate-tags", kind: account.Invalidation, batch: true, does: withTags((*call).batchInvalidateTags)}
+	expireTagOperation      = operation{name: "expire-tag", kind: account.Invalidation, does: withTags((*call).expireTag)}
+	expireTagsOperation     = operation{name: "batch-expire-tags", kind: account.Invalidation, batch: true, does: withTags((*call).batchExpireTags)}
 )
 
 func withTags(h handler) rows {
@@ -116,12 +118,21 @@ type groupItem struct {
 }
 
 func (c *call) batchInvalidateTags() *problem.Problem {
-	return c.invalidateGroups("tags", c.space.Tags.InvalidateTags, func(tag *jsonform.Name) groupItem { return groupItem{Tag: tag} })
+	return c.invalidateGroups("tags", c.space.Tags.InvalidateTags, tagItem, "")
+}
+
+func tagItem(tag *jsonform.Name) groupItem { return groupItem{Tag: tag} }
+
+// groupResponse answers a batch of tags or prefixes.
+type groupResponse struct {
+	Items  []groupItem `json:"items"`
+	Notice string      `json:"notice,omitempty"`
 }
 
 // invalidateGroups serves a batch of the tags or prefixes in a field of the body. itemOf returns an
-// item that has only its name.
-func (c *call) invalidateGroups(field string, invalidate func(context.Context, []string) []cache.Invalidation, itemOf func(*jsonform.Name) groupItem) *problem.Problem {
+// item that has only its name. The notice may be empty.
+func (c *call) invalidateGroups(field string, invalidate func(context.Context, []string) []cache.Invalidation,
+	itemOf func(*jsonform.Name) groupItem, notice string) *problem.Problem {
 	names, refused := c.readNames(field, c.perBatch(), nothingElse)
 	if refused == nil {
 		refused = c.take(len(names))
@@ -138,6 +149,6 @@ func (c *call) invalidateGroups(field string, invalidate func(context.Context, [
 		}
 		items[i] = item
 	}
-	c.writeJSON(map[string][]groupItem{"items": items})
+	c.writeJSON(groupResponse{Items: items, Notice: notice})
 	return nil
 }

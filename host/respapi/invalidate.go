@@ -23,6 +23,9 @@ func invalidateCommands() []*command {
 		{name: "tag.invalidate", arity: -2, scope: tenant.Write, kind: account.Invalidation, sums: total,
 			many:  rowOfMany{directory.KindCache: (*call).invalidateTags, directory.KindVersionedCache: (*call).invalidateTags},
 			group: "tag", about: "Invalidates every entry that has one of the tags."},
+		{name: "tag.expire", arity: -2, scope: tenant.Write, kind: account.Invalidation, sums: total,
+			many:  rowOfMany{directory.KindCache: (*call).expireTags, directory.KindVersionedCache: (*call).expireTags},
+			group: "tag", about: "Starts the grace period of every entry that has one of the tags."},
 		{name: "prefix.invalidate", arity: -2, scope: tenant.Write, kind: account.Invalidation, sums: total,
 			many:  rowOfMany{directory.KindCache: (*call).invalidatePrefixes, directory.KindVersionedCache: (*call).invalidatePrefixes},
 			group: "prefix", about: "Invalidates every key that starts with one of the prefixes."},
@@ -34,6 +37,13 @@ func (k *call) invalidateTags(p part) []outcome {
 		return failEach(p, problem.NoTags())
 	}
 	return k.countEach(p, p.space.Tags.InvalidateTags(k.writing(), p.keys))
+}
+
+func (k *call) expireTags(p part) []outcome {
+	if p.space.Tags == nil {
+		return failEach(p, problem.NoTags())
+	}
+	return k.countEach(p, p.space.ExpireTags(k.writing(), p.keys))
 }
 
 func (k *call) invalidatePrefixes(p part) []outcome {

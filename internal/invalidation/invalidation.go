@@ -22,6 +22,7 @@ const (
 	KindTag                   // invalidate the tag
 	KindEverything            // invalidate the namespace; a Set turns this into the prefix Everything
 	KindPrefix                // invalidate the prefix, which the name has in its stored form
+	KindTagExpiry             // expire the tag; the region log stores it as a form of KindTag
 	kindLimit
 )
 
@@ -47,7 +48,7 @@ func (p Prefix) Invalidation() Invalidation { return Invalidation{Kind: KindPref
 // FrameKey returns the key under which frames name the invalidation.
 func (in Invalidation) FrameKey() string {
 	switch in.Kind {
-	case KindTag:
+	case KindTag, KindTagExpiry:
 		return "\x00tag:" + in.Name
 	case KindPrefix:
 		return Prefix(in.Name).FrameKey()

@@ -10,8 +10,8 @@ import (
 // everything that was added to it, in that order. The zero Set is empty.
 //
 //   - A key keeps its strongest removal, and its highest floor since its last purge.
-//   - Any other invalidation is kept once. Prefixes stay exact, because a namespace may still
-//     normalize them. Only a Record shortens them.
+//   - Any other invalidation is kept once, so a tag's expiry never replaces its invalidation. Prefixes
+//     stay exact, because a namespace may still normalize them. Only a Record shortens them.
 //   - The prefix Everything replaces all invalidations except those that change a key's versions.
 type Set struct {
 	members map[slot]Invalidation

@@ -29,6 +29,10 @@ type (
 	Tags interface {
 		InvalidateTags(ctx context.Context, tags []string) []error
 	}
+	// TagExpirer expires tags. Where Tags lacks it, they are invalidated.
+	TagExpirer interface {
+		ExpireTags(ctx context.Context, tags []string) []error
+	}
 	// Prefixes invalidates prefixes.
 	Prefixes interface {
 		InvalidatePrefixes(ctx context.Context, stored []string, tombstoneTTL time.Duration) error
@@ -50,7 +54,10 @@ func (n Namespace) Send(ctx context.Context, b invalidation.Batch) []error {
 	n.Remains.StoreValues = true // only a cache is invalidated, but other instances may have a store of its name (I43)
 	remains := n.Remains
 	switch b.Kind() {
-	case invalidation.KindTag:
+	case invalidation.KindTag, invalidation.KindTagExpiry:
+		if expirer, ok := n.Tags.(TagExpirer); ok && b.Kind() == invalidation.KindTagExpiry {
+			return expirer.ExpireTags(ctx, b.Names())
+		}
 		return n.Tags.InvalidateTags(ctx, b.Names())
 	case invalidation.KindPrefix:
 		return slices.Repeat([]error{n.Prefixes.InvalidatePrefixes(ctx, b.Names(), remains.TombstoneTTL)}, len(b))

@@ -220,7 +220,7 @@ func (p *page) limitWeight() {
 func weightOf(record string) int64 {
 	_, c, _ := decode([]byte(record)) // an unreadable record has no keys
 	each := keyWeight
-	if c.Kind == invalidation.KindTag {
+	if c.Kind == invalidation.KindTag || c.Kind == invalidation.KindTagExpiry {
 		each = tagWeight
 	}
 	return sizeOf(record).bytes + int64(each*len(c.Keys))

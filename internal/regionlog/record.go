@@ -29,12 +29,21 @@ const (
 	// maxRecordBytes. A key that is longer still is logged as the whole namespace.
 	packedBytes    = 1 << 10
 	maxRecordBytes = 8 << 10
+	// expiryMark stands in the place of the version, and turns a tag's invalidation into its expiry. It is a
+	// varint for 0 that no release writes otherwise. Releases that cannot expire a tag therefore invalidate
+	// it, whereas they would sweep all namespaces for a kind that they do not know.
+	expiryMark = "\x80\x00"
 )
 
 // encode returns the records of a change.
 func encode(namespace string, c Change) (records []string) {
-	b := append(make([]byte, 0, 128), formatVersion, byte(c.Kind))
-	b = binary.AppendUvarint(appendText(b, namespace), c.Version)
+	b := appendText(append(make([]byte, 0, 128), formatVersion, byte(c.Kind)), namespace)
+	if c.Kind == invalidation.KindTagExpiry {
+		b[1] = invalidation.KindTag
+		b = append(b, expiryMark...)
+	} else {
+		b = binary.AppendUvarint(b, c.Version)
+	}
 	header := len(b)
 	for _, key := range c.Keys {
 		size := binary.MaxVarintLen16 + len(key) + checksumSize
@@ -69,7 +78,7 @@ func decode(record []byte) (namespace string, c Change, err error) {
 		return "", Change{}, errCorrupt
 	}
 	c.Kind = Kind(record[1])
-	if !invalidation.Kind(c.Kind).Known() {
+	if !invalidation.Kind(c.Kind).Known() || c.Kind == invalidation.KindTagExpiry {
 		return "", Change{}, fmt.Errorf("the record has the unknown kind %d", c.Kind)
 	}
 	namespace, rest, ok := cutText(record[2:end])
@@ -77,6 +86,9 @@ func decode(record []byte) (namespace string, c Change, err error) {
 	// A colon or an exclamation mark would lead into the Redis keys of somebody else.
 	if !ok || n <= 0 || namespace == "" || strings.ContainsAny(namespace, ":!") {
 		return "", Change{}, errCorrupt
+	}
+	if c.Kind == invalidation.KindTag && string(rest[:n]) == expiryMark {
+		c.Kind = invalidation.KindTagExpiry
 	}
 	for c.Version, rest = version, rest[n:]; len(rest) > 0; {
 		var key string

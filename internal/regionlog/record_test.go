@@ -29,6 +29,23 @@ func TestStoredFormats(t *testing.T) {
 	}
 }
 
+// A release without expiries reads the version as any varint, finds 0, and invalidates the tags.
+func TestExpiryIsAFormOfATagsInvalidation(t *testing.T) {
+	for kind, stored := range map[Kind]string{
+		invalidation.KindTag:       "\x01\x05\x01n\x00\x01a",
+		invalidation.KindTagExpiry: "\x01\x05\x01n\x80\x00\x01a",
+	} {
+		change := Change{Kind: kind, Keys: []string{"a"}}
+		record := encode("n", change)[0]
+		if record != withChecksum([]byte(stored)) {
+			t.Errorf("kind %d is stored as %q, want %q and its checksum", kind, record, stored)
+		}
+		if _, decoded, err := decode([]byte(record)); err != nil || !reflect.DeepEqual(decoded, change) {
+			t.Errorf("kind %d is read as %+v, %v", kind, decoded, err)
+		}
+	}
+}
+
 func TestRecordsAreBounded(t *testing.T) {
 	keys := []string{strings.Repeat("k", 4096)}
 	for i := range 1000 {

@@ -328,7 +328,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, err)
 	}
 	c.l2.SetShare(o.LocalShare)
-	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation, Grace: p.Grace(),
+	c.verifier = witness.Verifier{Registry: c.tiers.Registry, L1: c.tagL1, Generation: o.Generation, Keep: c.rules.Keep,
 		RequireTracked: p.Tags && o.Loader != nil, Disabled: p.Type.Sole()}
 	c.lag = newLagLimits(slices.Clone(o.LagLimits), c.l2.Now())
 	if heads, ok := c.l1.(headReader); ok {

@@ -32,9 +32,9 @@ func limitsOf(p policy.Loads) limiter.Limits {
 }
 
 // acquireSlot takes a limiter slot for one loader call, or sets the error of its loads.
-// A refresh does not queue.
+// A load for which nobody waits gives way to those of readers; a later read starts it again.
 func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
-	if l := loads[0]; l.mode == modeRefresh {
+	if l := loads[0]; len(loads) == 1 && !l.mayQueue() {
 		if l.Err = c.limiter.TryAcquire(); l.Err != nil {
 			l.declineRefresh(l.token)
 		}
@@ -49,6 +49,16 @@ func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
 		reject(loads, err)
 	}
 	return err == nil
+}
+
+// mayQueue reports whether the load may wait for a slot. Background revalidations get half of the queue,
+// because the expiry of a tag starts them as fast as hits arrive.
+func (l *load) mayQueue() bool {
+	if l.grace.background {
+		_, queued := l.limiter.Usage()
+		return queued < (l.policy.Loads.MaxQueued+1)/2
+	}
+	return l.mode != modeRefresh
 }
 
 // reject sets the error of loads that got no slot.

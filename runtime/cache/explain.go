@@ -32,11 +32,6 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	}
 	if c.inGrace(held) {
 		held.Kind = l1.Expired
-		periods := c.rules.Grace(&held.Entry.Body)
-		seen.Policy.StaleWhileRevalidate, seen.Policy.StaleIfError = periods.StaleWhileRevalidate, periods.StaleIfError
-		if !c.mayServe(&held.Entry, time.Duration(held.Now-held.Entry.Until)*time.Millisecond) {
-			held.Kind = l1.Miss // it is only kept for the loader
-		}
 	}
 	held.Kind = c.rules.Classify(&l1.Reading{Kind: held.Kind, Entry: held.Entry})
 	if held.Kind == l1.Hit && !c.mayGet(key, held.Entry.Payload, held.Entry.ContentType, false) {
@@ -46,8 +41,22 @@ func (c *Cache) Explain(ctx context.Context, key string) (explain.Explanation, e
 	seen.L1, seen.Unread = held, err
 	seen.Suppression = explain.Suppression{Backoff: c.backoff.Left(key, c.stamps.LastBump(key)), CircuitOpen: c.breaker.Left(key)}
 	c.verifier.Explain(ctx, &seen)
+	c.explainGrace(&seen)
 	explainPrefix(prefixes, key, &seen)
 	return c.explainLag(explain.Of(seen)), nil
+}
+
+// explainGrace applies an expired value's own grace periods. It follows the witnesses, which may have expired the value.
+func (c *Cache) explainGrace(seen *explain.Seen) {
+	held := &seen.L1
+	if held.Kind != l1.Expired {
+		return
+	}
+	periods := c.rules.Grace(&held.Entry.Body)
+	seen.Policy.StaleWhileRevalidate, seen.Policy.StaleIfError = periods.StaleWhileRevalidate, periods.StaleIfError
+	if !c.mayServe(&held.Entry, time.Duration(held.Now-held.Entry.Until)*time.Millisecond) {
+		held.Kind = l1.Miss // it is only kept for the loader
+	}
 }
 
 // inGrace reports whether a read would find an expired value that it may serve.

@@ -28,11 +28,12 @@ func (l *load) refuseFill() {
 }
 
 // discardSuperseded removes the values that a forced reload or a revalidation has outdated
-// but cannot replace. It stores an entry that has already expired.
+// but cannot replace. It stores an entry that has already expired. If a tag has overtaken a
+// revalidation, the old value stays: its own witnesses tell an expiry from an invalidation (I48).
 func (c *Cache) discardSuperseded(ctx context.Context, loads []*load) {
 	for _, l := range loads {
 		reloaded := l.mode == modeReload && l.replaces && l.localOnly
-		revalidated := l.grace.replaces && (l.localOnly || l.noStore) && !l.keepsOld
+		revalidated := l.grace.replaces && (l.localOnly && !l.basis.overtaken || l.noStore) && !l.keepsOld
 		if !l.leased || !reloaded && !revalidated {
 			continue
 		}

@@ -100,14 +100,14 @@ type load struct {
 	mark      entry.Mark // for the result
 	leaseWait leaseWait
 	token     entry.Token
-	leased    bool        // token has been neither used nor released
-	floor     uint64      // the lowest version that may be stored
-	replaces  bool        // token is the refresh token of a live entry
-	expiry    l2.Instant  // of that entry
-	degraded  Reason      // why the key is loaded without a token
-	obsolete  string      // the content to reclaim
-	toExpire  l1.Revision // the entry to expire instead
-	reclaims  int         // attempts so far
+	leased    bool       // token has been neither used nor released
+	floor     uint64     // the lowest version that may be stored
+	replaces  bool       // token is the refresh token of a live entry
+	expiry    l2.Instant // of that entry
+	degraded  Reason     // why the key is loaded without a token
+	obsolete  string     // the content to reclaim
+	toExpire  expiry     // the entry to expire instead
+	reclaims  int        // attempts so far
 	grace     grace
 	previous  *l1.Reading // the value that the loader may revalidate; may be nil
 	resumed   bool        // the key is read again after waiting for the slot that it holds

@@ -47,6 +47,7 @@ const (
 	OpClear
 	OpInvalidateTag
 	OpInvalidatePrefix
+	OpExpireTag
 	opWords
 )
 
@@ -65,7 +66,7 @@ var opsOf = map[policy.Type][]Op{
 var answersOf = [Sources][]Kind{FromNone: {Absent, Unpopulated}, FromL2: {Value, Absent, Unpopulated}, FromL1: {Value, Absent},
 	FromLoader: {Value, Absent}, FromStale: {Value}}
 
-var opNames = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag", "invalidate-prefix"}
+var opNames = [opWords]string{"put", "invalidate", "delete", "evict", "purge", "add", "remove", "replace", "clear", "invalidate-tag", "invalidate-prefix", "expire-tag"}
 
 const (
 	kinds   = int(Unpopulated) + 1
@@ -148,16 +149,22 @@ func (c *counts) write(op Op, done bool, err error) {
 	}
 }
 
-func (c *counts) retry(kind invalidation.Kind, err error) {
-	op := OpInvalidate
+// opOf returns the write that sends an invalidation of the given kind.
+func opOf(kind invalidation.Kind) Op {
 	switch kind {
 	case invalidation.KindTag:
-		op = OpInvalidateTag
+		return OpInvalidateTag
+	case invalidation.KindTagExpiry:
+		return OpExpireTag
 	case invalidation.KindPrefix:
-		op = OpInvalidatePrefix
+		return OpInvalidatePrefix
 	}
+	return OpInvalidate
+}
+
+func (c *counts) retry(kind invalidation.Kind, err error) {
 	c.retries.Add(1) // first, so that Stats never takes a retry for a caller's write
-	c.write(op, err == nil, err)
+	c.write(opOf(kind), err == nil, err)
 }
 
 func (c *Cache) recordFill(reply l1.Filled, err error) {
@@ -293,7 +300,7 @@ func (c *Cache) Stats() Stats {
 	}
 	ops := opsOf[c.policy.Type]
 	if c.policy.Tags {
-		ops = append(slices.Clip(ops), OpInvalidateTag)
+		ops = append(slices.Clip(ops), OpInvalidateTag, OpExpireTag)
 	}
 	for _, op := range ops {
 		for outcome, count := range n.writes[op].Snapshot() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
+	"github.com/cocache/cocache/internal/invalidator"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -113,6 +114,31 @@ func (c *Cache) tagsNotCreated(err error) error {
 // whatever depends on them. It returns one Invalidation per tag, with the guarantees of
 // Invalidate. Its cost does not depend on the number of entries, and it leaves no stale copies.
 func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidation {
+	return c.changeTags(ctx, invalidation.KindTag, tags, func(ctx context.Context, valid, queueKeys []string) []error {
+		return c.tiers.Supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })
+	})
+}
+
+// ExpireTags makes every value that has one of the tags expire now, and whatever depends on such a value.
+// Their grace periods begin, so readers can get the old values while new ones are loaded. A load that
+// began earlier is not stored. Deleted or forbidden data needs InvalidateTags instead.
+//
+// It returns one Invalidation per tag. The effect is that of InvalidateTags for a value without a grace
+// period, for an expiry that is queued or repeated after a failover, and if Options.L1 cannot expire tags.
+func (c *Cache) ExpireTags(ctx context.Context, tags []string) []Invalidation {
+	expirer, ok := c.tagL1.(invalidator.TagExpirer)
+	if !ok {
+		return c.InvalidateTags(ctx, tags)
+	}
+	return c.changeTags(ctx, invalidation.KindTagExpiry, tags, func(ctx context.Context, valid, _ []string) []error {
+		return expirer.ExpireTags(ctx, valid) // it must not settle a queued invalidation (I48)
+	})
+}
+
+// changeTags invalidates or expires tags. send gets the valid ones, and the keys under which their
+// invalidations wait in the retry queue.
+func (c *Cache) changeTags(ctx context.Context, kind invalidation.Kind, tags []string,
+	send func(ctx context.Context, valid, queueKeys []string) []error) []Invalidation {
 	outcomes := make([]Invalidation, len(tags))
 	var valid, frameKeys []string
 	var at []int
@@ -128,16 +154,17 @@ func (c *Cache) InvalidateTags(ctx context.Context, tags []string) []Invalidatio
 	for j, tag := range valid {
 		queueKeys[j] = invalidation.Tag(tag).QueueKey()
 	}
-	logged := c.tiers.Logging(regionlog.Change{Kind: invalidation.KindTag, Keys: valid})
+	op := opOf(kind)
+	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Kind(kind), Keys: valid})
 	c.tiers.Write(frameKeys, func() []error {
 		ctx := logged.Behind(ctx)
-		errs := c.tiers.Supersede(queueKeys, func() []error { return c.tagL1.InvalidateTags(ctx, valid) })
+		errs := send(ctx, valid, queueKeys)
 		for j, err := range errs {
-			outcomes[at[j]] = c.queueIfFailed(ctx, queueKeys[j], c.written(OpInvalidateTag, err))
+			outcomes[at[j]] = c.queueIfFailed(ctx, queueKeys[j], c.written(op, err))
 		}
 		return errs
 	})
-	c.reportInvalidated(ctx, invalidation.KindTag, tags, outcomes)
-	c.commitAll(ctx, OpInvalidateTag, logged, outcomes)
+	c.reportInvalidated(ctx, kind, tags, outcomes)
+	c.commitAll(ctx, op, logged, outcomes)
 	return outcomes
 }

@@ -78,6 +78,11 @@ func (v *Versioned) InvalidateTags(ctx context.Context, tags []string) []Invalid
 	return v.cache.InvalidateTags(ctx, tags)
 }
 
+// ExpireTags is Cache.ExpireTags.
+func (v *Versioned) ExpireTags(ctx context.Context, tags []string) []Invalidation {
+	return v.cache.ExpireTags(ctx, tags)
+}
+
 // Evict drops the value and remembers its version. Unlike an invalidation it leaves
 // nothing to be shown on, and is not tried again in the background.
 func (v *Versioned) Evict(ctx context.Context, key string) error {

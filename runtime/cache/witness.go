@@ -32,6 +32,7 @@ type basis struct {
 	refreshBefore l2.Instant // the expiry of an L1 hit whose reader should start its refresh; otherwise 0
 
 	replacedLoader bool // the result comes from a loader that is no longer current, or from such a result
+	overtaken      bool // the result is not in L1, because a tag of it or of an input changed during its load
 }
 
 func (r *read) basisOf(e *entry.Entry) basis {
@@ -47,6 +48,9 @@ const maxReclaims = 4
 func (l *load) routeObsolete(obsolete *l1.Reading) {
 	obsolete.Renewed = obsolete.Renewed || isAnchor(&obsolete.Entry) // its dependents outlive it (I47)
 	switch {
+	case l.wantsExpired && obsolete.Entry.State == entry.Value && l.verifier.CanExpire(obsolete):
+		obsolete.Kind, obsolete.Left = l1.Expired, 0 // as the next read that may load will find it
+		l.route(*obsolete, nil)
 	case l.mode == modePeek:
 		l.finish(Lookup{Kind: Unpopulated}, nil)
 	case l.source() == nil:
@@ -55,7 +59,7 @@ func (l *load) routeObsolete(obsolete *l1.Reading) {
 	case l.reclaims == maxReclaims:
 		l.bypass(LeaseWait)
 	case l.verifier.CanExpire(obsolete):
-		l.step, l.toExpire = stepReclaim, l1.RevisionOf(&obsolete.Entry)
+		l.step, l.toExpire = stepReclaim, expiry{revision: l1.RevisionOf(&obsolete.Entry), keep: l.rules.Keep(&obsolete.Entry)}
 		l.reclaims++
 	default:
 		l.step, l.obsolete = stepReclaim, obsolete.Content
@@ -85,21 +89,29 @@ func (c *Cache) reclaimObsolete(ctx context.Context, loads []*load) {
 	}
 }
 
-// expireRenewed starts the grace period of the entries whose inputs were only renewed (I26). Their
-// keys are read again. It returns the other loads.
+// expiry is an entry whose grace period is to be started.
+type expiry struct {
+	revision l1.Revision
+	keep     time.Duration // how long it then stays in Redis
+}
+
+// expireRenewed starts the grace period of the entries whose inputs were only renewed (I26), or whose
+// tags were expired (I48). Their keys are read again. It returns the other loads.
 func (c *Cache) expireRenewed(ctx context.Context, loads []*load) (others []*load) {
 	var expiring []*load
 	var revisions []l1.Revision
+	var keep time.Duration // the longest; a read still serves each entry only within its own grace period
 	for _, l := range loads {
-		if l.toExpire == "" {
+		if l.toExpire.revision == "" {
 			others = append(others, l)
 			continue
 		}
-		expiring, revisions = append(expiring, l), append(revisions, l.toExpire)
-		l.step, l.toExpire = stepRead, ""
+		expiring, revisions = append(expiring, l), append(revisions, l.toExpire.revision)
+		keep = max(keep, l.toExpire.keep)
+		l.step, l.toExpire = stepRead, expiry{}
 	}
 	if len(expiring) > 0 {
-		for i, err := range c.verifier.Expire(ctx, keysOf(expiring), revisions) {
+		for i, err := range c.verifier.Expire(ctx, keysOf(expiring), revisions, keep) {
 			if err != nil {
 				expiring[i].readFailed(err)
 			}
@@ -153,6 +165,9 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	if r.basis.untracked != nil {
 		call.inputs.Fail(r.basis.untracked)
 	}
+	if r.basis.overtaken {
+		call.inputs.Overtake()
+	}
 	found, inL1 := &item.Lookup, r.basis.inL1 && item.Err == nil
 	input, ttl := entry.Witness{Namespace: r.tiers.Self.Name, Name: r.key, ID: found.Digest, Generation: r.rules.Generation}, found.TTL
 	if input.ID == "" && r.basis.writeID != (entry.Token{}) {
@@ -182,7 +197,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 	}
 	deps = deps.With(l.tiers.Self.Name, tags)
 	l.tagUse.observe(len(deps.Witnesses) > 0)
-	l.basis.witnesses = deps.Witnesses
+	l.basis.witnesses, l.basis.overtaken = deps.Witnesses, deps.Overtaken
 	l.basis.guard = l.tiers.Registry.Guard(l.since, l.basis.witnesses)
 	if deps.Untracked != nil {
 		l.logUntracked(deps.Untracked)
@@ -202,7 +217,7 @@ func (l *load) track(tags []string, deps witness.Dependencies) {
 }
 
 // sealTags gives the results of one loader call the IDs of their tags. Then it refuses those
-// with a tag that was invalidated since the bookmark. Any later invalidation deletes an ID
+// with a tag that was invalidated or expired since the bookmark. Any later change ends an ID
 // that was read here, so the order matters (I21).
 func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 	c.retainInputs(ctx, loads)
@@ -232,6 +247,7 @@ func (c *Cache) sealTags(ctx context.Context, loads []*load) {
 		if slices.ContainsFunc(l.tags, journal.Contains) {
 			l.refuseFill()
 			l.because(why)
+			l.basis.overtaken = err == nil
 		}
 	}
 }

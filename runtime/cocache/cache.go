@@ -44,7 +44,7 @@ type CacheOptions[V any] struct {
 	MaxBackoff time.Duration
 	// CircuitBreaker suspends all loads while the loader fails. It is off by default.
 	CircuitBreaker CircuitBreaker
-	// Tags enables [AddTags], [Cache.PutTagged] and [Cache.InvalidateTags]. It also makes
+	// Tags enables [AddTags], [Cache.PutTagged], [Cache.InvalidateTags] and [Cache.ExpireTags]. It also makes
 	// a value depend on the keys that its loader reads, with its own context, from caches
 	// and stores of the same client. Every process that opens the cache must set it.
 	Tags bool

@@ -39,6 +39,9 @@ const (
 	Renewed   WitnessState = "renewed" // loaded again without an invalidation
 	Queued    WitnessState = "pending" // this instance has queued its invalidation
 	Unchecked WitnessState = "unknown" // Redis could not tell
+
+	// TagExpired is the state of a tag that was expired. Its entries keep their grace period.
+	TagExpired WitnessState = "expired"
 )
 
 // Has reports whether a witness is in the given state. A nil Validity has no witnesses.

@@ -45,15 +45,26 @@ func (n *Namespace) TagIDs(ctx context.Context, tags []string, keep time.Duratio
 // InvalidateTags invalidates every entry that has one of the tags, and every running load
 // that returns one. It returns one error per tag.
 func (n *Namespace) InvalidateTags(ctx context.Context, tags []string) (errs []error) {
+	return n.changeTags(ctx, tags, script.Invalidate, "0", "0")
+}
+
+// ExpireTags is InvalidateTags, except that CheckWitnesses then reports a *TagExpiredError for the
+// entries that have one of the tags (I48). After a failover, it is repeated as an invalidation.
+func (n *Namespace) ExpireTags(ctx context.Context, tags []string) []error {
+	return n.changeTags(ctx, tags, script.ExpireTag)
+}
+
+// changeTags runs a script that publishes a frame on the key of each tag.
+func (n *Namespace) changeTags(ctx context.Context, tags []string, change *script.Script, args ...string) (errs []error) {
 	for tags := range slices.Chunk(tags, keysPerTrip) {
 		// The journal comes first: a load that misses the record has already read the ID
-		// that is deleted next (I21).
+		// that is changed next (I21).
 		sent := time.Now()
 		if err := n.appendJournal(ctx, tags); err != nil {
 			errs = append(errs, slices.Repeat([]error{err}, len(tags))...)
 			continue
 		}
-		for i, err := range n.deleteTags(ctx, tags) {
+		for i, err := range n.writeTags(ctx, tags, change, args) {
 			n.remember(sent, err, failover.Write{Kind: invalidation.KindTag, Key: tags[i]})
 			errs = append(errs, err)
 		}
@@ -61,10 +72,10 @@ func (n *Namespace) InvalidateTags(ctx context.Context, tags []string) (errs []e
 	return errs
 }
 
-func (n *Namespace) deleteTags(ctx context.Context, tags []string) []error {
+func (n *Namespace) writeTags(ctx context.Context, tags []string, change *script.Script, args []string) []error {
 	writes := make([]broadcast.Write, len(tags))
 	for i, tag := range tags {
-		call := script.Invalidate.Call([]string{n.client.tagKey(n.name, tag)}, "0", "0")
+		call := change.Call([]string{n.client.tagKey(n.name, tag)}, args...)
 		writes[i] = broadcast.Write{Call: call, FrameKeys: []string{TagFrameKey(tag)}}
 	}
 	_, errs := n.publisher.Write(ctx, writes...)

@@ -32,9 +32,9 @@ func (c *Client) witnessKey(w entry.Witness) string {
 	return c.entryPrefix(w.Namespace) + w.Name
 }
 
-// CheckWitnesses returns one error per witness: nil if it holds, ErrWitnessChanged or
-// ErrWitnessRenewed if it does not, or the reason why Redis could not tell. Witnesses may be of
-// any namespace.
+// CheckWitnesses returns one error per witness: nil if it holds; ErrWitnessChanged,
+// ErrWitnessRenewed or a *TagExpiredError if it does not; or the reason why Redis could not tell.
+// Witnesses may be of any namespace.
 func (n *Namespace) CheckWitnesses(ctx context.Context, witnesses []entry.Witness) []error {
 	var tags, keys []int
 	for i, w := range witnesses {
@@ -92,16 +92,17 @@ func (n *Namespace) checkTags(ctx context.Context, witnesses []entry.Witness, in
 		for j, i := range indexes {
 			reads[j] = tagRead(n.client.witnessKey(witnesses[i]))
 		}
-		ids, failures := transport.Do(ctx, n.client.redis, 0, reads, sendTagReads)
+		values, failures := transport.Do(ctx, n.client.redis, 0, reads, sendTagReads)
 		for j, i := range indexes {
-			if errs[i] = failures[j]; errs[i] == nil && ids[j] != witnesses[i].ID {
-				errs[i] = ErrWitnessChanged
+			errs[i] = failures[j]
+			if errs[i] == nil {
+				errs[i] = compareTag(values[j], witnesses[i].ID)
 			}
 		}
 	}
 }
 
-// tagRead is the command that reads the ID in a tag's key.
+// tagRead is the command that reads the value of a tag's key.
 type tagRead string
 
 func (tagRead) Op() string     { return script.Witness.Name }
@@ -110,8 +111,8 @@ func (tagRead) ReadOnly() bool { return true }
 
 func sendTagReads(ctx context.Context, conn *transport.Conn, reads []tagRead) ([]string, []error) {
 	commands := make(rueidis.Commands, len(reads))
-	for i, key := range reads { // one byte more than an ID, so that longer content does not match
-		commands[i] = conn.B().Getrange().Key(string(key)).Start(0).End(int64(len(entry.Token{}))).Build()
+	for i, key := range reads { // one byte more than the longest value, so that longer content does not match
+		commands[i] = conn.B().Getrange().Key(string(key)).Start(0).End(int64(maxTagValueSize)).Build()
 	}
 	ids, errs := make([]string, len(reads)), make([]error, len(reads))
 	for i, reply := range conn.DoMulti(ctx, commands...) {

@@ -39,6 +39,7 @@ var questions = []struct {
 	{unusedName, reportUnusedNamespaces},
 	{stampedeName, reportStampedes},
 	{tagInvalidationName, reportTagInvalidation},
+	{tagRenewalName, reportTagRenewal},
 	{unrelatedName, reportUnrelatedInvalidations},
 }
 

@@ -63,10 +63,11 @@ func taggedHit(t testing.TB) []side {
 	return []side{{"three tags", target{}, hits(tagged)}, {"no tags", target{cost: 1.3}, hits(untagged)}}
 }
 
-// reportTagInvalidation compares a tag of many entries with a tag of 10. Only the first
-// invalidation of a tag affects its entries, so each round stores them again.
+// reportTagInvalidation compares a tag of many entries with a tag of 10, and its expiry with its
+// invalidation. Only the first invalidation of a tag affects its entries, so each round stores them again.
 func reportTagInvalidation(t *testing.T, w *bytes.Buffer) {
 	var samples [2][]sample
+	var expiries []sample
 	sizes := [2]int{*taggedEntries, 10}
 	c := openCache(t, redistest.Start(t), nil, withTags, func(o *cache.Options, conn *l1.Options) {
 		o.Policy.TTL, conn.CommandTimeout = time.Hour, time.Minute
@@ -80,11 +81,16 @@ func reportTagInvalidation(t *testing.T, w *bytes.Buffer) {
 		runtime.GC()
 		for range 100 { // warms the connections after the puts
 			c.timeInvalidation(t, "unused")
+			timeTagChange(t, c.ExpireTags, "unused")
 		}
 		for turn := range sizes {
 			i := (round + turn) % 2 // neither side is always the first
 			probe := makeItem(i*sizes[0], 16)
 			c.wantKind(t, probe.key, cache.Value)
+			if i == 0 {
+				expiries = append(expiries, sample{time: float64(timeTagChange(t, c.ExpireTags, strconv.Itoa(sizes[i])))})
+				c.wantKind(t, probe.key, cache.Unpopulated)
+			}
 			samples[i] = append(samples[i], sample{time: float64(c.timeInvalidation(t, strconv.Itoa(sizes[i])))})
 			c.wantKind(t, probe.key, cache.Unpopulated)
 		}
@@ -92,6 +98,9 @@ func reportTagInvalidation(t *testing.T, w *bytes.Buffer) {
 	ratio, wanted, verdict := target{cost: 1.5}.judge(samples[0], samples[1])
 	fmt.Fprintf(w, "## %s\n\n| %d entries | %d entries | ratio | target | |\n|---|---|---|---|---|\n| %s | %s | %s | %s | %s |\n\n",
 		tagInvalidationName, sizes[0], sizes[1], spread(samples[0]), spread(samples[1]), ratio, wanted, verdict)
+	ratio, wanted, verdict = target{cost: 1}.judge(expiries, samples[0])
+	fmt.Fprintf(w, "| expiry of %d entries | their invalidation | ratio | target | |\n|---|---|---|---|---|\n| %s | %s | %s | %s | %s |\n\n",
+		sizes[0], spread(expiries), spread(samples[0]), ratio, wanted, verdict)
 }
 
 // maxTagRounds limits the time spent on storing entries.
@@ -110,9 +119,13 @@ func (c *instance) putRange(t testing.TB, first, n int, tag string) {
 }
 
 func (c *instance) timeInvalidation(t testing.TB, tag string) time.Duration {
+	return timeTagChange(t, c.InvalidateTags, tag)
+}
+
+func timeTagChange(t testing.TB, change func(context.Context, []string) []cache.Invalidation, tag string) time.Duration {
 	began := time.Now()
-	if outcome := c.InvalidateTags(background, []string{tag})[0]; outcome != (cache.Invalidation{}) {
-		t.Fatalf("invalidate tag %s: %+v", tag, outcome)
+	if outcome := change(background, []string{tag})[0]; outcome != (cache.Invalidation{}) {
+		t.Fatalf("tag %s: %+v", tag, outcome)
 	}
 	return time.Since(began)
 }

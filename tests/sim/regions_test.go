@@ -28,6 +28,7 @@ func TestRegionSeeds(t *testing.T) {
 		"fault: failover", "fault: failover that keeps the cursors", "fault: restart from a snapshot", "fault: Redis away",
 		"write: key", "write: tag", "write: put", "write: version", "write: everything", "write: queued", "write: repeated",
 		"gap", "two followers", "read after a position", "read within the lag", "old value beyond the lag", "untouched key stayed cached",
+		"write: " + expiringWrite, "old value after another region's expiry",
 	}}
 	suite.run(t, func(seed uint64) (tally, string) { return playRegions(seed, withoutPrefixes).result() })
 }
@@ -50,6 +51,8 @@ type regionWrite struct {
 	version int
 	region  *region
 	at      time.Time
+
+	isExpiry bool // earlier versions may still be served in their grace period
 }
 
 // mark says that an instance learned, at some time, up to when a peer's writes have been applied.
@@ -63,8 +66,12 @@ func (g *region) step(r *rand.Rand) {
 		return
 	}
 	switch n := r.IntN(20); {
-	case n < 11:
+	case n < 9:
 		g.instance(r).read(pick(r, regionNamespaces...), key, r.IntN(2) == 0)
+	case n < 11:
+		g.change(r, expiringWrite, "rows", key, func(ctx context.Context, i *regionInstance, _ int) error {
+			return i.rows.ExpireTags(ctx, []string{key})[0].Err
+		})
 	case n < 13:
 		g.change(r, "key", "rows", key, func(ctx context.Context, i *regionInstance, _ int) error { return i.rows.Invalidate(ctx, key) })
 	case n < 15:
@@ -98,6 +105,9 @@ func (g *region) change(r *rand.Rand, kind, namespace, key string, write func(co
 	g.mu.Lock()
 	g.source[row]++
 	version := g.source[row]
+	if kind != expiringWrite {
+		g.invalidated[row] = version
+	}
 	g.mu.Unlock()
 	var receipt *regionlog.Receipt
 	for {
@@ -123,7 +133,7 @@ func (g *region) change(r *rand.Rand, kind, namespace, key string, write func(co
 		g.count("write: queued") // only the final check covers it
 		return
 	}
-	w := regionWrite{row, version, g, time.Now()}
+	w := regionWrite{row, version, g, time.Now(), kind == expiringWrite}
 	g.mu.Lock()
 	g.writes = append(g.writes, w)
 	g.mu.Unlock()
@@ -169,6 +179,8 @@ func (i *regionInstance) read(namespace, key string, latest bool) (version int, 
 		}
 		applied := i.appliedUntil(w.region, began)
 		switch covered := applied.After(w.at) && applied.After(i.repaired(w.region)); {
+		case w.isExpiry && version < w.version && found.Grace != cache.NoGrace:
+			i.count("old value after another region's expiry")
 		case covered && version < w.version:
 			i.violate("%s read version %d of %s from %v, although its lag covers %v and version %d is from %v",
 				i.name, version, w.row, found.Source, applied.Sub(i.began), w.version, w.at.Sub(i.began))
@@ -208,6 +220,10 @@ func (i *regionInstance) checkFinalState() {
 	for _, namespace := range regionNamespaces {
 		for _, key := range regionKeys {
 			version, ok := i.read(namespace, key, false)
+			if row := namespace + "/" + key; ok && version >= i.invalidated[row] && version != i.source[row] {
+				time.Sleep(time.Second) // it was only expired, and the read has started its renewal
+				version, ok = i.read(namespace, key, false)
+			}
 			if want := i.source[namespace+"/"+key]; ok && version != want {
 				i.violate("%s still has version %d of %s/%s, not %d", i.name, version, namespace, key, want)
 			}

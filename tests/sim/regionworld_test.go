@@ -41,8 +41,9 @@ type regionHistory struct {
 
 	watchers sync.WaitGroup // of gaps
 
-	writes   []regionWrite // guarded by mu
-	watching bool          // guarded by mu; a gap starts a watcher
+	writes      []regionWrite  // guarded by mu
+	invalidated map[string]int // guarded by mu; the last version of each row that was not written by an expiry
+	watching    bool           // guarded by mu; a gap starts a watcher
 }
 
 type region struct {
@@ -77,7 +78,7 @@ type regionInstance struct {
 }
 
 func playRegions(seed uint64, prefixes bool) *regionHistory {
-	h := &regionHistory{rowLocks: map[string]chan struct{}{},
+	h := &regionHistory{invalidated: map[string]int{}, rowLocks: map[string]chan struct{}{},
 		failoverHistory: &failoverHistory{dice: dice{seed: seed}, began: time.Now(), source: map[string]int{}, tally: tally{}, prefixes: prefixes}}
 	r := h.dice.roll("region plan")
 	h.maxRecords, h.crashes, h.undefined, h.realWait = pick(r, 2, 1000, 1000), r.IntN(2) == 0, r.IntN(4) == 0, r.IntN(20) == 0
@@ -290,7 +291,7 @@ func (g *region) start() *regionInstance {
 	i.log.ClearAfterLosses()
 	options := func(name string) (*l1.Namespace, cache.Options) {
 		o := cache.Options{Name: name, Feed: feed, Node: entry.NewNodeID(), Logger: log, Region: regionlog.Sharing{Log: i.log, Name: name},
-			Policy: policy.Policy{Codec: policy.String, TTL: time.Hour, Tags: name == "rows", Local: policy.Local{DegradedMaxAge: time.Second}}}
+			Policy: policy.Policy{Codec: policy.String, TTL: time.Hour, StaleWhileRevalidate: time.Hour, Tags: name == "rows", Local: policy.Local{DegradedMaxAge: time.Second}}}
 		in := client.Namespace(name, o.Node)
 		if o.L1 = in; name != "pushed" {
 			o.Loader = failoverLoader{g.failoverHistory, name}

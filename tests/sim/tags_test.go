@@ -23,7 +23,11 @@ var requiredTagEvents = []string{
 	"answer: stale-while-revalidate", "answer: stale-if-error", "answer: soft-timeout", "fill refused",
 	"answer: derived in its grace period", "dead entry freed", "l2 renewed",
 	"refreshed without l2", "unrelated invalidations", "answer: l2 with witnesses after unrelated invalidations",
+	"invalidated: " + expiringWrite, "answer: old value after an expiry", "answer: old derived value after its input's expiry",
 }
+
+// expiringWrite is the kind of write after which old values may still be served in their grace period.
+const expiringWrite = "tag expiry"
 
 func TestTagSeeds(t *testing.T) {
 	suite := historySuite{title: "Tags, dependencies and expired values", share: 2, required: requiredTagEvents}
@@ -63,6 +67,7 @@ type invalidation struct {
 	instance  int
 	began, at time.Time // the call and its return
 	confirmed bool      // by Redis; otherwise it is queued on its instance
+	isExpiry  bool      // those versions begin their grace period instead
 }
 
 // answer is a successful read.
@@ -127,6 +132,8 @@ func (i *tagInstance) judge(a answer) {
 			local = !a.fresh && i.started.Before(inv.at)
 		}
 		switch {
+		case inv.isExpiry && a.Grace != cache.NoGrace:
+			h.judgeExpired(a, inv)
 		case prefix && h.awaitsRestore(inv, a):
 			h.count("old value after an evicted record")
 		case inv.instance == a.instance:
@@ -136,6 +143,18 @@ func (i *tagInstance) judge(a answer) {
 		case inv.confirmed && a.began.Sub(inv.at) > h.localBound, h.settled.Load():
 			h.violate("instance %d still served %s at version %d, %v after its invalidation", a.instance, inv.fact, version, a.began.Sub(inv.at))
 		}
+	}
+}
+
+// judgeExpired checks that a value's grace period began no later than the expiry of its tag.
+func (h *tagHistory) judgeExpired(a answer, expiry invalidation) {
+	h.count("answer: old value after an expiry")
+	if !strings.HasPrefix(expiry.fact, a.namespace) {
+		h.count("answer: old derived value after its input's expiry")
+	}
+	// Redis's times are whole milliseconds. A joined read gets the result of an earlier one.
+	if since := a.began.Sub(expiry.at); !a.Joined && a.StaleFor < since-2*time.Millisecond {
+		h.violate("a value counted as expired for %v, although %s was expired %v ago", a.StaleFor, expiry.fact, since)
 	}
 }
 

@@ -43,7 +43,12 @@ func (i *tagInstance) step(r *rand.Rand, keys []string) {
 		i.read("latest", namespace, key, cache.Want{MaxAge: policy.Off})
 	case n < 24:
 		i.read("forced reload", namespace, key, cache.Want{Anew: true})
-	case n < 29:
+	case n < 27:
+		tag := pick(r, tagNames...)
+		for range pick(r, 1, 1, 1, 12) { // more expiries than a tag has records of
+			i.change(expiringWrite, namespace+"#"+tag, func() cache.Invalidation { return i.caches[namespace].ExpireTags(ctx, []string{tag})[0] })
+		}
+	case n < 30:
 		tag := pick(r, tagNames...)
 		i.change("tag", namespace+"#"+tag, func() cache.Invalidation { return i.caches[namespace].InvalidateTags(ctx, []string{tag})[0] })
 	case n < 32:
@@ -119,7 +124,8 @@ func (i *tagInstance) change(kind, fact string, invalidate func() cache.Invalida
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.invalidations = append(i.invalidations, invalidation{fact, version, i.number, began, time.Now(), !result.Queued})
+	isExpiry := kind == expiringWrite && !result.Queued // the queue has only invalidations
+	i.invalidations = append(i.invalidations, invalidation{fact, version, i.number, began, time.Now(), !result.Queued, isExpiry})
 }
 
 func (i *tagInstance) put(r *rand.Rand, key string) cache.Invalidation {

@@ -32,6 +32,7 @@ func TestFailoverSeeds(t *testing.T) {
 		"failover: planned", "failover: lossy", "failover: beyond the window", "failover: restart", "failover: in quick succession",
 		"failover: without INFO", "failover: silent", "write: key", "write: tag", "write: put", "write: version", "write: everything",
 		"write: forced reload", "write: queued", "old value before the repair", "untouched key stayed cached",
+		"write: " + expiringWrite, "old value after an expiry",
 	}}
 	suite.run(t, func(seed uint64) (tally, string) { return playFailovers(seed, withoutPrefixes).result() })
 }
@@ -92,7 +93,7 @@ func playFailovers(seed uint64, prefixes bool) *failoverHistory {
 	h.hideInfo = r.IntN(5) == 0
 	h.redis = replicaset.New(h.hideInfo)
 	defer h.redis.Close()
-	h.policy = policy.Policy{Codec: policy.String, TTL: time.Hour, StaleTTL: pick(r, policy.Off, time.Second),
+	h.policy = policy.Policy{Codec: policy.String, TTL: time.Hour, StaleTTL: pick(r, policy.Off, time.Second), StaleWhileRevalidate: time.Hour,
 		Local: policy.Local{Disabled: r.IntN(4) == 0, DegradedMaxAge: time.Second}}
 	for number := range 2 + r.IntN(2) {
 		h.instances = append(h.instances, h.start(number))
@@ -301,7 +302,9 @@ func (i *failoverInstance) step(r *rand.Rand) {
 	switch n := r.IntN(40); {
 	case n < 14:
 		i.read(pick(r, "rows", "pushed", "versioned"), key)
-	case n < 19:
+	case n < 17:
+		i.change(expiringWrite, "rows/"+key, func(int) cache.Invalidation { return i.rows.ExpireTags(ctx, []string{key})[0] })
+	case n < 20:
 		i.change("key", "rows/"+key, func(int) cache.Invalidation { return invalidate(i.rows) })
 	case n < 24:
 		i.change("tag", "rows/"+key, func(int) cache.Invalidation { return i.rows.InvalidateTags(ctx, []string{key})[0] })
@@ -354,7 +357,7 @@ func (i *failoverInstance) change(kind, row string, tell func(version int) cache
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.invalidations = append(i.invalidations, invalidation{fact: row, version: version, at: time.Now()})
+	i.invalidations = append(i.invalidations, invalidation{fact: row, version: version, at: time.Now(), isExpiry: kind == expiringWrite && !result.Queued})
 }
 
 func (i *failoverInstance) readAll() {
@@ -383,6 +386,8 @@ func (i *failoverInstance) read(namespace, key string) {
 	for _, w := range invalidations {
 		switch {
 		case w.fact != namespace+"/"+key || w.version <= version || w.at.After(began):
+		case w.isExpiry && found.Grace != cache.NoGrace:
+			i.count("old value after an expiry")
 		case repaired && began.Sub(w.at) > repairBound:
 			i.violate("instance %d read version %d of %s from %v, which version %d replaced at %v", i.number, version, w.fact, found.Source, w.version, w.at.Sub(i.began))
 		default:

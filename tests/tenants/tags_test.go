@@ -23,6 +23,8 @@ var (
 	}
 	tagCommands = []attack{
 		{"TAG.INVALIDATE", "shop", "TAG.INVALIDATE {bank}:vault", hidden},
+		{"TAG.EXPIRE", "shop", "TAG.EXPIRE {bank}:vault", hidden},
+		{"a reader's expiry", "shop.reader", "TAG.EXPIRE shop:vault", "-NOPERM"},
 		{"with one's own", "shop", "TAG.INVALIDATE shop:vault {bank}:vault", hidden},
 		{"the same tag in one's own namespace", "shop", "TAG.INVALIDATE shop:vault", ":1\r\n"},
 		{"a reader", "shop.reader", "TAG.INVALIDATE shop:vault", "-NOPERM"},

@@ -52,12 +52,14 @@ const (
 	BatchInvalidatePrefixes          // batch/invalidate-prefixes
 	RegionRecords                    // /v1/region/records
 	DeployedCode                     // deployments/code
+	ExpireTag                        // tags/{t}/expire
+	BatchExpireTags                  // batch/expire-tags
 )
 
 // NamesKey reports whether a path to the resource names a key, and so one key only.
 func (r Resource) NamesKey() bool {
 	switch r {
-	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release, Tag, Explain, Prefix:
+	case Key, Evict, Purge, Set, SetAdd, SetRemove, Member, Lease, Fill, Release, Tag, ExpireTag, Explain, Prefix:
 		return true
 	}
 	return false
@@ -85,6 +87,8 @@ var inNamespace = map[[4]string]Resource{
 	{"batch", "invalidate"}:          BatchInvalidate,
 	{"tags", "*"}:                    Tag,
 	{"batch", "invalidate-tags"}:     BatchInvalidateTags,
+	{"tags", "*", "expire"}:          ExpireTag,
+	{"batch", "expire-tags"}:         BatchExpireTags,
 	{"prefixes", "*"}:                Prefix,
 	{"batch", "invalidate-prefixes"}: BatchInvalidatePrefixes,
 	{"sets", "*"}:                    Set,
@@ -128,7 +132,7 @@ func (e *Error) Problem() *problem.Problem {
 	switch {
 	case e == nil:
 		return nil
-	case e.Key && e.resource == Tag:
+	case e.Key && (e.resource == Tag || e.resource == ExpireTag):
 		return problem.InvalidTag(e.Text)
 	case e.Key && e.resource == Prefix:
 		return &problem.Problem{Status: http.StatusBadRequest, Code: "invalid-prefix", Detail: e.Text}

@@ -183,6 +183,14 @@ operations:
     responses:
       "202": { description: The invalidation is queued and will be retried until Redis accepts it }
       "204": { description: "Done, whether any entry had the tag or not", headers: *position }
+  expire-tag:
+    summary: Expire every entry that has a tag
+    description: >-
+      Requires `tags: true` on the namespace. The grace period of those entries, and of the values that depend on them, begins now, so readers can get the old values while new ones are loaded.
+      Without a grace period, the effect is that of an invalidation. Deleted or forbidden data needs an invalidation.
+    responses:
+      "202": { description: "Redis did not accept the expiry. An invalidation of the tag is queued instead, and will be retried" }
+      "204": { description: "Done, whether any entry had the tag or not", headers: *position }
   invalidate-prefix:
     summary: Invalidate every entry whose key starts with a prefix
     description: "The prefix is text, not a pattern. Values that depend on those entries are invalidated too."
@@ -315,6 +323,21 @@ operations:
               type: object
               required: [items]
               properties: { items: { type: array, items: { $ref: "#/components/schemas/TagItem" } } }
+  batch-expire-tags:
+    summary: Expire many tags
+    body: { application/json: { schema: { type: object, additionalProperties: false, required: [tags], properties: { tags: { $ref: "#/components/schemas/Names" } } } } }
+    responses:
+      "200":
+        description: One item per tag, in request order, with the status of a single expiry
+        headers: *position
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [items]
+              properties:
+                items: { type: array, items: { $ref: "#/components/schemas/TagItem" } }
+                notice: { type: string, description: "Why readers may wait for loads, if the namespace does not set `stale-while-revalidate`" }
   batch-invalidate-prefixes:
     summary: Invalidate many prefixes
     body: { application/json: { schema: { type: object, additionalProperties: false, required: [prefixes], properties: { prefixes: { $ref: "#/components/schemas/Names" } } } } }
@@ -510,7 +533,7 @@ components:
                 properties:
                   time: { type: string, format: date-time, description: Of the last repeat }
                   first: { type: string, format: date-time, description: Of the oldest repeat that the log knows }
-                  kind: { type: string, description: "key, tag, prefix or everything" }
+                  kind: { type: string, description: "key, tag, prefix or everything for an invalidation, and tag-expiry for the expiry of a tag" }
                   text: { type: string, description: "The key, tag or prefix, masked and shortened" }
                   sender: { type: string }
                   count: { type: integer }

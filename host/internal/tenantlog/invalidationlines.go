@@ -22,6 +22,7 @@ import (
 const (
 	kindKey        = "key"
 	kindTag        = "tag"
+	kindTagExpiry  = "tag-expiry"
 	kindPrefix     = "prefix"
 	kindEverything = "everything"
 	kindDropped    = "dropped"
@@ -37,13 +38,21 @@ const (
 type Invalidation struct {
 	Time   time.Time `json:"time"`             // of the last one
 	First  time.Time `json:"first,omitzero"`   // of an earlier one, the oldest that the log knows
-	Kind   string    `json:"kind"`             // key, tag, prefix or everything
+	Kind   string    `json:"kind"`             // key, tag, tag-expiry, prefix or everything
 	Text   string    `json:"text,omitempty"`   // the key, tag or prefix, from keytext.Display
 	Sender string    `json:"sender,omitempty"` // such as "token ci"
 	Count  int       `json:"count"`
 
 	length int    // of the name, which for a prefix is its stored form
 	digest string // of the name
+}
+
+// Words returns what the entry names and what happened to that, such as "tag" and "expired".
+func (e Invalidation) Words() (subject, verb string) {
+	if e.Kind == kindTagExpiry {
+		return kindTag, "expired"
+	}
+	return e.Kind, "invalidated"
 }
 
 // InvalidationPage is a namespace's log, or a part of it.
@@ -167,7 +176,8 @@ func (l *Invalidations) Explain(ctx context.Context, namespace, key string, e ex
 		if in.Kind == kindPrefix || in.Kind == kindEverything {
 			return !slices.ContainsFunc(invalidation.PrefixesOf(key, in.length), isPrefix)
 		}
-		return !named[[2]string{in.Kind, in.digest}]
+		subject, _ := in.Words()
+		return !named[[2]string{subject, in.digest}]
 	})
 	page.Entries = page.Entries[:min(len(page.Entries), maxExplained)]
 	if !showKeys {

@@ -92,6 +92,8 @@ func kindName(kind invalidation.Kind, name string) string {
 	switch {
 	case kind == invalidation.KindTag:
 		return kindTag
+	case kind == invalidation.KindTagExpiry:
+		return kindTagExpiry
 	case kind != invalidation.KindPrefix:
 		return kindKey
 	case name == string(invalidation.Everything):

@@ -27,3 +27,11 @@ func (r *Rules) Grace(value *entry.Body) policy.GracePeriods {
 	g.Keep = min(max(g.Keep, g.StaleWhileRevalidate, g.StaleIfError, 0), r.MaxGrace())
 	return g
 }
+
+// Keep returns how long an entry stays in Redis after a change of its witnesses has expired it.
+func (r *Rules) Keep(e *entry.Entry) time.Duration {
+	if e.State != entry.Value {
+		return r.Policy.Grace()
+	}
+	return r.Grace(&e.Body).Keep
+}

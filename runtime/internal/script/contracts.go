@@ -111,6 +111,9 @@ var (
 	Tag = New("tag", lua.Tag,
 		[]string{"not-after", "id", "keep"},
 		Replies{TagLate: now, TagValue: {"now", "id"}})
+	ExpireTag = New("expire-tag", lua.ExpireTag,
+		[]string{"not-after", "channel", "frame"},
+		Replies{TagLate: now, TagDone: now})
 	TagExpiry = New("tag-expiry", lua.TagExpiry,
 		[]string{"not-after", "op", "ttl"},
 		Replies{TagLate: now, TagValue: {"now", "left"}})

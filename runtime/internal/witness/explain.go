@@ -15,7 +15,8 @@ func (v *Verifier) Explain(ctx context.Context, seen *explain.Seen) {
 	if !live && held.Entry.StaleUntil <= held.Now || !v.Applies(&held.Entry) || v.Disabled || v.L1 == nil {
 		return
 	}
-	validity := &explain.Validity{Witnesses: v.explainWitnesses(ctx, held.Entry.Validity.Witnesses.List())}
+	witnesses, firstExpiry := v.explainWitnesses(ctx, held.Entry.Validity.Witnesses.List())
+	validity := &explain.Validity{Witnesses: witnesses}
 	switch {
 	case held.Entry.Validity.Generation < v.Generation:
 		validity.Obsolete = explain.ByGeneration
@@ -23,9 +24,9 @@ func (v *Verifier) Explain(ctx context.Context, seen *explain.Seen) {
 		validity.Obsolete = explain.ByUntracked
 	case validity.Has(explain.Changed):
 		validity.Obsolete = explain.ByWitness
-	case !validity.Has(explain.Renewed), held.Kind == l1.Expired:
-	case live && v.Grace > 0 && held.Entry.State == entry.Value: // the next read expires it
-		held.Kind, held.Entry.Until = l1.Expired, held.Now
+	case !validity.Has(explain.Renewed) && !validity.Has(explain.TagExpired):
+	case live && held.Entry.State == entry.Value && v.Keep(&held.Entry) > 0: // it has expired, or the next read expires it
+		held.Kind, held.Entry.Until = l1.Expired, min(held.Entry.Until, held.Now, firstExpiry)
 	default:
 		validity.Obsolete = explain.ByWitness
 	}
@@ -40,9 +41,11 @@ func (v *Verifier) Explain(ctx context.Context, seen *explain.Seen) {
 	}
 }
 
-func (v *Verifier) explainWitnesses(ctx context.Context, witnesses []entry.Witness) []explain.Witness {
+// explainWitnesses also returns Redis's time at which the first of the tags was expired, or entry.Never.
+func (v *Verifier) explainWitnesses(ctx context.Context, witnesses []entry.Witness) (_ []explain.Witness, firstExpiry int64) {
+	firstExpiry = entry.Never
 	if len(witnesses) == 0 {
-		return nil
+		return nil, firstExpiry
 	}
 	explained := make([]explain.Witness, len(witnesses))
 	for i, err := range v.L1.CheckWitnesses(ctx, witnesses) {
@@ -52,12 +55,14 @@ func (v *Verifier) explainWitnesses(ctx context.Context, witnesses []entry.Witne
 			state = explain.Queued
 		case err == l1.ErrWitnessChanged, v.Registry.Superseded(w), v.CheckPrefixes(ctx, witnesses[i:i+1], false) == l1.ErrWitnessChanged:
 			state = explain.Changed
-		case err == l1.ErrWitnessRenewed:
+		case isRenewal(err) && w.Tag:
+			state, firstExpiry = explain.TagExpired, min(firstExpiry, expiryOf(err))
+		case isRenewal(err):
 			state = explain.Renewed
 		case err != nil:
 			state = explain.Unchecked
 		}
 		explained[i] = explain.Witness{Tag: w.Tag, Namespace: w.Namespace, Name: w.Name, State: state}
 	}
-	return explained
+	return explained, firstExpiry
 }

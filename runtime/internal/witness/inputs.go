@@ -35,6 +35,8 @@ type Dependencies struct {
 	TTL       time.Duration // the result must not outlive this
 	// NotInL1 reports that an input is not in L1, so no other instance could verify it.
 	NotInL1 bool
+	// Overtaken reports that an input is not in L1 because one of its tags changed during its load.
+	Overtaken bool
 	// Untracked says why Witnesses is incomplete, or is nil. Then nothing may be kept.
 	Untracked error
 }
@@ -104,6 +106,13 @@ func (in *Inputs) Fail(reason error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.deps.Untracked = reason
+}
+
+// Overtake records an input that is not in L1 because one of its tags changed during its load.
+func (in *Inputs) Overtake() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.deps.Overtaken = true
 }
 
 // Dependencies returns what was recorded. A nil Inputs has recorded nothing.

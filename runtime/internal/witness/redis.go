@@ -2,6 +2,7 @@ package witness
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -29,22 +30,39 @@ func check(ctx context.Context, redis Checker, lists [][]entry.Witness) []error 
 	results, errs := redis.CheckWitnesses(ctx, distinct), make([]error, len(lists))
 	for i, list := range lists {
 		for _, w := range list {
-			if err := results[index[w]]; severity(err) > severity(errs[i]) {
-				errs[i] = err
-			}
+			errs[i] = moreSevere(errs[i], results[index[w]])
 		}
 	}
 	return errs
 }
 
+// moreSevere returns the result that decides about an entry. Among renewals, that is the earliest expiry of a tag.
+func moreSevere(a, b error) error {
+	if severity(b) > severity(a) || isRenewal(a) && expiryOf(b) < expiryOf(a) {
+		return b
+	}
+	return a
+}
+
+// isRenewal reports whether the result of a check leaves an entry its grace period.
+func isRenewal(err error) bool { return errors.Is(err, l1.ErrWitnessRenewed) }
+
+// expiryOf returns Redis's time at which a tag was expired, or entry.Never for any other result of a check.
+func expiryOf(err error) int64 {
+	if expired, ok := errors.AsType[*l1.TagExpiredError](err); ok {
+		return expired.At
+	}
+	return entry.Never
+}
+
 // severity orders the results of a check. A failure of Redis may hide a change, so it outweighs a renewal.
 func severity(err error) int {
-	switch err {
-	case nil:
+	switch {
+	case err == nil:
 		return 0
-	case l1.ErrWitnessRenewed:
+	case isRenewal(err):
 		return 1
-	case l1.ErrWitnessChanged:
+	case errors.Is(err, l1.ErrWitnessChanged):
 		return 3
 	}
 	return 2

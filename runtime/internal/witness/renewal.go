@@ -1,6 +1,7 @@
 package witness
 
-// This file lets a value keep its grace period when its inputs expire or are renewed (I26).
+// This file lets a value keep its grace period when its inputs expire or are renewed (I26), and when its
+// tags are expired (I48).
 
 import (
 	"context"
@@ -28,7 +29,9 @@ func (v *Verifier) Retain(ctx context.Context, fills []*l1.Fill) error {
 			continue
 		}
 		for _, w := range f.Body.Validity.Witnesses.List() {
-			if len(w.ID) == len(entry.Token{}) && !seen[w] { // not a missing key, a store value or a new tag
+			// Not a missing key, a store value or a new tag.
+			isRetainable := len(w.ID) == len(entry.Token{}) || w.Tag && !unidentified(w)
+			if isRetainable && !seen[w] {
 				seen[w], inputs = true, append(inputs, w)
 			}
 		}
@@ -55,12 +58,13 @@ func (v *Verifier) RetainOne(ctx context.Context, input entry.Witness, f l1.Fill
 }
 
 // CanExpire reports whether an obsolete entry should be expired rather than replaced by a lease:
-// its inputs were only renewed, and it has a grace period or dependents that have one.
+// its inputs were only renewed or its tags expired, and it has a grace period or dependents that have one.
 func (v *Verifier) CanExpire(obsolete *l1.Reading) bool {
-	return v.CanRetain() && obsolete.Renewed && (v.Grace > 0 || obsolete.Entry.RetainedUntil > 0)
+	return v.CanRetain() && obsolete.Renewed && (v.Keep(&obsolete.Entry) > 0 || obsolete.Entry.RetainedUntil > 0)
 }
 
-// Expire starts the grace period of entries for which CanExpire was true. It returns one error per key.
-func (v *Verifier) Expire(ctx context.Context, keys []string, revisions []l1.Revision) []error {
-	return v.L1.(renewalL1).ExpireAll(ctx, keys, revisions, v.Grace)
+// Expire starts the grace period of entries for which CanExpire was true, and keeps them in Redis for the
+// given time. It returns one error per key.
+func (v *Verifier) Expire(ctx context.Context, keys []string, revisions []l1.Revision, keep time.Duration) []error {
+	return v.L1.(renewalL1).ExpireAll(ctx, keys, revisions, keep)
 }

@@ -20,9 +20,10 @@ var (
 // Verifier decides whether the entries that one namespace reads from L1 are still valid.
 type Verifier struct {
 	Registry   *Registry
-	L1         Checker       // nil if L1 cannot check witnesses
-	Generation uint64        // of the namespace's loader
-	Grace      time.Duration // of the namespace's values
+	L1         Checker // nil if L1 cannot check witnesses
+	Generation uint64  // of the namespace's loader
+	// Keep returns how long an entry stays in Redis after it has expired.
+	Keep func(*entry.Entry) time.Duration
 	// RequireTracked rejects entries from an instance that ignored their tags. A cache without
 	// a loader could not replace them, and leaves it unset.
 	RequireTracked bool
@@ -42,7 +43,7 @@ func (v *Verifier) Applies(e *entry.Entry) bool {
 
 // Verify checks the witnesses of the entries in replies, in one round trip (I20). It makes an
 // invalid entry Obsolete, removes an invalid stale copy, and sets an error if it cannot tell.
-// An expired value stays valid if its inputs were only renewed (I26).
+// An expired value stays valid if its inputs were only renewed (I26), or its tags only expired (I48).
 func (v *Verifier) Verify(ctx context.Context, replies []l1.Outcome) {
 	var lists [][]entry.Witness
 	var at []int
@@ -94,10 +95,10 @@ func reject(reply *l1.Outcome, why error) {
 	switch {
 	case reply.Reading.Stale != nil:
 		reply.Reading.Stale = nil
-	case why == l1.ErrWitnessRenewed:
-		if reply.Reading.Kind != l1.Expired {
-			reply.Reading.Kind, reply.Reading.Renewed = l1.Obsolete, true
-		}
+	case isRenewal(why) && reply.Reading.Kind == l1.Expired: // its grace period began at the earlier expiry (I48)
+		reply.Reading.ExpiredFor += time.Duration(max(reply.Reading.Entry.Until-expiryOf(why), 0)) * time.Millisecond
+	case isRenewal(why):
+		reply.Reading.Kind, reply.Reading.Renewed = l1.Obsolete, true
 	case why == l1.ErrWitnessChanged:
 		reply.Reading.Kind = l1.Obsolete
 	default:

@@ -63,15 +63,15 @@ export class Http {
     }
   }
 
-  /** Sends an invalidation. Losing one leaves a stale value, so temporary failures are retried within the timeout. */
-  async delete(path: string): Promise<Reply> {
+  /** Sends an invalidation or an expiry. Losing one leaves a stale value, so temporary failures are retried within the timeout. */
+  async invalidate(method: "DELETE" | "POST", path: string): Promise<Reply> {
     const signal = AbortSignal.timeout(this.timeoutMs)
     const deadline = performance.now() + this.timeoutMs
     for (let attempt = 0; ; attempt++) {
       let failure: unknown
       let pause = RETRY_PAUSES_MS[attempt] ?? Infinity
       try {
-        const reply = await this.#send(path, { method: "DELETE", headers: {} }, signal)
+        const reply = await this.#send(path, { method, headers: {} }, signal)
         if (!reply.error || ![429, 502, 503, 504].includes(reply.status)) return reply
         failure = reply.error
         pause = Math.max(pause, Number(reply.headers.get("Retry-After")) * 1000 || 0)

@@ -102,13 +102,21 @@ export class Cocache {
     await this.#invalidate(pathOf("tags", tag), options).finally(() => this.#flights.forget())
   }
 
+  /**
+   * Makes every value that has the tag expire now. Within the namespace's `stale-while-revalidate` or `stale-if-error`,
+   * readers can still get the old value. Use {@link invalidateTag} for data that was deleted, or that readers may no longer see.
+   */
+  async expireTag(tag: string, options?: WriteOptions): Promise<void> {
+    await this.#invalidate(`${pathOf("tags", tag)}/expire`, options, "POST").finally(() => this.#flights.forget())
+  }
+
   /** Like {@link invalidate}, for every key that starts with the prefix. The prefix is text, not a pattern. */
   async invalidatePrefix(prefix: string, options?: WriteOptions): Promise<void> {
     await this.#invalidate(pathOf("prefixes", prefix), options).finally(() => this.#flights.forget())
   }
 
-  async #invalidate(path: string, options: WriteOptions | undefined): Promise<void> {
-    const { error, headers } = await this.#http.delete(path)
+  async #invalidate(path: string, options: WriteOptions | undefined, method: "DELETE" | "POST" = "DELETE"): Promise<void> {
+    const { error, headers } = await this.#http.invalidate(method, path)
     if (error) throw error
     const position = headers.get("Cocache-Position")
     if (position) options?.onPosition?.(position)

@@ -31,6 +31,7 @@ func TestFleet(t *testing.T) {
 		"circuit breaker":  f.testCircuitBreaker,
 		"nothing stored":   f.testNoQueue,
 		"tags":             f.testTags,
+		"expired tags":     f.testExpiredTags,
 		"prefixes":         f.testPrefixes,
 		"prefix errors":    f.testPrefixErrors,
 		"prefix commands":  f.testPrefixCommands,

@@ -112,6 +112,12 @@ func (f *fleet) testTagErrors(t *testing.T) {
 		{"DELETE store/tags/t", "", "", "wrong-type", "store"},
 		{"DELETE join/tags/t", "", "", "wrong-type", "join"},
 		{"DELETE versioned/tags/t", "", "Cocache-Version: 7", "precondition-unsupported", ""},
+		{"POST tagged/tags/" + long + "/expire", "", "", "invalid-tag", "limit of 256"},
+		{"POST tagged/tags-b64/!/expire", "", "", "invalid-tag", "base64url"},
+		{"POST plain/tags/t/expire", "", "", "invalid-tag", "tags: true"},
+		{"POST store/tags/t/expire", "", "", "wrong-type", "store"},
+		{"DELETE tagged/tags/t/expire", "", "", "method-not-allowed", "POST"},
+		{"POST tagged/batch/expire-tags", tags(101), "", "batch-too-large", "max-batch-keys"},
 		{"GET tagged/tags/t", "", "", "method-not-allowed", "DELETE"},
 		{"POST tagged/batch/invalidate-tags", `{"keys":["t"]}`, "", "invalid-request", "expected tags"},
 		{"POST tagged/batch/invalidate-tags", tags(101), "", "batch-too-large", "max-batch-keys"},
@@ -124,6 +130,8 @@ func (f *fleet) testTagErrors(t *testing.T) {
 	expect(t, f.a, "POST limited/batch/invalidate-tags", tags(100), "200")
 	expect(t, f.a, "DELETE limited/tags/t", "", `"rate-limited"`)
 	wantContains(t, "RESP", command(t, f.a, "TAG.INVALIDATE", "limited:t"), "LIMITED rate-limited")
+	expect(t, f.a, "POST limited/tags/t/expire", "", `"rate-limited"`)
+	wantContains(t, "RESP", command(t, f.a, "TAG.EXPIRE", "limited:t"), "LIMITED rate-limited")
 }
 
 func (f *fleet) testOtherInterfaces(t *testing.T) {

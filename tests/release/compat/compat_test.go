@@ -49,6 +49,7 @@ func testRelease(t *testing.T, release released.Release, current string, current
 		parallel(t, "fleet without tags", func(t *testing.T) { testFleetWithTags(t, old, current) })
 	} else { // the first release lacks these features
 		parallel(t, "many tags", func(t *testing.T) { testManyTags(t, old, current) })
+		parallel(t, "expiry of a tag", func(t *testing.T) { testExpiryInMixedFleet(t, old, current) })
 		surfaces["tenant network"] = tenantSurface
 		maps.Copy(pairs, pairTests{
 			"tagged dump": testTaggedDump, "tagged fleet": testTaggedFleet,
@@ -57,6 +58,7 @@ func testRelease(t *testing.T, release released.Release, current string, current
 		parallel(t, "replication", func(t *testing.T) { testReplication(t, old, current) })
 	}
 	if release.AtLeast("0.3.0") {
+		parallel(t, "expiry in another region", func(t *testing.T) { testExpiryInOlderRegion(t, old, current) })
 		surfaces["self-service metrics"] = selfServiceMetrics
 		maps.Copy(pairs, pairTests{
 			"self-service": testSelfService, "tenant copies": testTenantCopies, "export": testExport,

@@ -22,6 +22,8 @@ func FuzzHTTP(f *testing.F) {
 		{"PUT", "cache/keys/a?ttl=1h30m", "Cocache-Tags: org:7, a%2Cb\nX-Request-Id: 7", `{"id":"a"}`},
 		{"GET", "cache/keys/a", "Cache-Control: max-age=0, max-stale=\"3\"\nIf-None-Match: W/\"a\", \"b\"\nRange: bytes=0-1", ""},
 		{"HEAD", "cache/keys-b64/YQ", "Traceparent: 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", ""},
+		{"POST", "cache/tags/org:7/expire", "", ""},
+		{"POST", "cache/batch/expire-tags", "", `{"tags":["t",{"b64":"_w"}]}`},
 		{"DELETE", "cache/tags/org:7", "Origin: http://localhost", ""},
 		{"POST", "cache/batch/get", "", `{"keys":["a",{"b64":"AP8Q"}]}`},
 		{"POST", "cache/batch/put", "", `{"items":[{"key":"a","value":{"json":1},"ttl":"5s","tags":["t"]}]}`},

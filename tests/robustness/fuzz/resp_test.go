@@ -23,7 +23,7 @@ func FuzzRESP(f *testing.F) {
 		"MSET cache:a 1 store:b 2\nMGET cache:a join:a private:a\nEXISTS flags:a\nDEL cache:a sets:a",
 		"SADD sets:a x y\nSMISMEMBER sets:a x z\nSSCAN sets:a 0 MATCH [a-x]* COUNT 1\nSREM sets:a x",
 		"SCAN 18446744073709551615 MATCH store:* COUNT 10 TYPE string\nKEYS s?ts:\\a\nDBSIZE\nFLUSHDB ASYNC",
-		"LEASE.GET cache:b NOWAIT LATEST\nLEASE.FILL cache:b AQAA 1 PX 5 VERSION 1 TAG t\nLEASE.RELEASE cache:b x\nTAG.INVALIDATE cache:t",
+		"LEASE.GET cache:b NOWAIT LATEST\nLEASE.FILL cache:b AQAA 1 PX 5 VERSION 1 TAG t\nLEASE.RELEASE cache:b x\nTAG.EXPIRE cache:t\nTAG.INVALIDATE cache:t",
 		"MULTI\nSET store:a 1\nINCR store:a\nEXEC\nDISCARD",
 		"HELLO 3 AUTH default x SETNAME a\nHELLO 2\nCLIENT SETINFO lib-name a\nCLIENT INFO\nSELECT 0\nCOMMAND DOCS get\nINFO server\nRESET",
 	} {

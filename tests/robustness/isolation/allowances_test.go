@@ -31,12 +31,13 @@ func expectInvalidations(t *testing.T, c client) {
 	for request, body := range map[string]string{
 		"DELETE site/keys/%2Fa": "", "DELETE site/tags/t": "", "DELETE site/prefixes/%2Fa": "", "POST site/invalidate-all": "",
 		"POST site/batch/invalidate": `{"keys": ["/a"]}`, "POST site/batch/invalidate-tags": `{"tags": ["t"]}`,
+		"POST site/tags/t/expire": "", "POST site/batch/expire-tags": `{"tags": ["t"]}`,
 		"POST site/batch/invalidate-prefixes":                 `{"prefixes": ["/a"]}`,
 		"POST /admin/v1/namespaces/site/keys/%2Fa/invalidate": "", "POST /admin/v1/namespaces/site/invalidate-all": "",
 	} {
 		c.must(t, request, body)
 	}
-	for _, command := range []string{"DEL site:/a", "UNLINK site:/a", "TAG.INVALIDATE site:t", "PREFIX.INVALIDATE site:/a"} {
+	for _, command := range []string{"DEL site:/a", "UNLINK site:/a", "TAG.INVALIDATE site:t", "TAG.EXPIRE site:t", "PREFIX.INVALIDATE site:/a"} {
 		conn, reply := c.command(command)
 		if !strings.HasPrefix(reply, ":") {
 			t.Fatalf("%s: %s", command, reply)

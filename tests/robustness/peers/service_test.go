@@ -32,6 +32,8 @@ func TestInvalidationsCrossRegions(t *testing.T) {
 				{"http", "DELETE /v1/namespaces/users/tags/team", ""},
 				{"http", "POST /v1/namespaces/users/batch/invalidate", `{"keys": ["6", "7"]}`},
 				{"http", "POST /v1/namespaces/users/batch/invalidate-tags", `{"tags": ["team"]}`},
+				{"http", "POST /v1/namespaces/users/tags/team/expire", ""},
+				{"http", "POST /v1/namespaces/users/batch/expire-tags", `{"tags": ["team"]}`},
 				{"http", "DELETE /v1/namespaces/users/prefixes/7", ""},
 				{"http", "POST /v1/namespaces/users/batch/invalidate-prefixes", `{"prefixes": ["6", "7"]}`},
 				{"http", "POST /v1/namespaces/users/invalidate-all", ""},

@@ -259,16 +259,17 @@ func (e *examination) mostInvalidated() string {
 		return ""
 	}
 	most := slices.MaxFunc(e.Invalidations, func(a, b tenantlog.Invalidation) int { return cmp.Compare(a.Count, b.Count) })
-	what := "A " + most.Kind
+	subject, verb := most.Words()
+	what := "A " + subject
 	switch {
 	case most.Count < minRepeats:
 		return ""
 	case most.Kind == "everything":
 		what = "The whole namespace"
 	case e.ShowKeys:
-		what = "The " + most.Kind + ` "` + most.Text + `"`
+		what = "The " + subject + ` "` + most.Text + `"`
 	}
-	what = fmt.Sprintf("%s was invalidated %d times in %s.", what, most.Count, duration(most.Time.Sub(most.First).Seconds()))
+	what = fmt.Sprintf("%s was %s %d times in %s.", what, verb, most.Count, duration(most.Time.Sub(most.First).Seconds()))
 	if strings.Contains(most.Sender, " through route ") {
 		what += " One write through a route can count twice."
 	}
@@ -282,12 +283,20 @@ func (e *examination) blameTag(f *Finding, blamed keystats.Item) {
 		tag = "The tag " + quoted(keystats.List{blamed})
 	}
 	f.Summary += fmt.Sprintf(" %s causes %s of them.", tag, percent(min(blamed.PerSecond/e.KeyStats.Misses.Invalidated, 1)))
+	isOfTag := func(in tenantlog.Invalidation) bool {
+		subject, _ := in.Words()
+		return subject == "tag" && in.Text == blamed.Text
+	}
+	verb := "invalidated"
+	if latest := slices.IndexFunc(e.Invalidations, isOfTag); latest >= 0 {
+		_, verb = e.Invalidations[latest].Words()
+	}
 	for _, changed := range e.details.Tags.Invalidated {
 		if changed.Text == blamed.Text {
-			f.Evidence = append(f.Evidence, fmt.Sprintf("It is invalidated %s.", frequency(changed.PerSecond)))
+			f.Evidence = append(f.Evidence, fmt.Sprintf("It is %s %s.", verb, frequency(changed.PerSecond)))
 		}
 	}
-	f.Evidence = append(f.Evidence, e.senders(func(in tenantlog.Invalidation) bool { return in.Kind == "tag" && in.Text == blamed.Text }))
+	f.Evidence = append(f.Evidence, e.senders(isOfTag))
 	f.Advice = "Invalidate only what has changed, with narrower tags."
 }
 

@@ -20,6 +20,7 @@ namespaces:
   plain: { loader: &loader { js: { file: loader.js } } }
   prefixed: { loader: *loader }
   tagged: { tags: true, loader: *loader }
+  gentle: { tags: true, stale-while-revalidate: 1h, loader: *loader }
   versioned: { type: versioned-cache, tags: true }
   limited: { tags: true, rate-limit: { per-second: 1, burst: 1 } }
   derived:

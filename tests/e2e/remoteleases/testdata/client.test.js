@@ -61,6 +61,20 @@ test("tags invalidate cached values and running loads", async () => {
   assert.deepEqual(overtaken, { value: "second", ttlMs: 0 })
 })
 
+test("an expired tag ends cached values and running loads", async () => {
+  const tagged = new Cocache({ ...options, namespace: "tagged" })
+  for (const tag of ["a/é", ".."]) {
+    const loadTagged = (value) => (load) => Object.assign(load, { tags: [tag] }) && value
+    await tagged.getOrLoad("expiring", loadTagged("first"))
+    await tagged.expireTag(tag)
+    const overtaken = await tagged.getOrLoadEntry("expiring", async (load) => {
+      await tagged.expireTag(tag)
+      return loadTagged("second")(load)
+    })
+    assert.deepEqual(overtaken, { value: "second", ttlMs: 0 })
+  }
+})
+
 test("a prefix invalidates cached values and running loads", async () => {
   const client = new Cocache({ ...options, namespace: "tagged" })
   await client.getOrLoad("js/é*/1", () => "first")

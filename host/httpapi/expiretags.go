@@ -1,0 +1,35 @@
+package httpapi
+
+import (
+	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/runtime/policy"
+)
+
+func (c *call) expireTag() *problem.Problem {
+	return c.invalidated(c.space.ExpireTags(c.writing(), []string{c.Key})[0])
+}
+
+func (c *call) batchExpireTags() *problem.Problem {
+	return c.invalidateGroups("tags", c.space.ExpireTags, tagItem, graceNotice(c.space))
+}
+
+// graceNotice says why readers may wait for loads after an expiry, or returns "" if the namespace's settings prevent that.
+func graceNotice(space *directory.Namespace) string {
+	configured, ok := space.Tags.(interface{ Policy() policy.Policy })
+	if !ok {
+		return ""
+	}
+	p := configured.Policy()
+	_, cachesResponses := space.Invalidator.(interface{ IsHandler() bool })
+	switch {
+	case p.StaleWhileRevalidate > 0:
+		return ""
+	case cachesResponses, space.Resolve != nil: // an unopened script may be a fetch handler
+		return "the namespace does not set stale-while-revalidate, so readers wait as after an invalidation, " +
+			"except for responses that have stale-while-revalidate in their Cache-Control"
+	case p.StaleIfError > 0:
+		return "the namespace sets stale-if-error but not stale-while-revalidate, so readers wait for each load, and get the old value if it fails"
+	}
+	return "the namespace sets neither stale-while-revalidate nor stale-if-error, so the effect is that of an invalidation"
+}
