@@ -83,7 +83,7 @@ func TestExpiryBesideVarnish(t *testing.T) {
 	server := httptest.NewServer(origin)
 	t.Cleanup(server.Close)
 	varnish := startVarnish(t, server.Listener.Addr().String())
-	in := start(t, listeners+embedded+"namespaces: { site: { loader: { http: { origin: '"+server.URL+"' } } } }\nroutes: [{ path: '/{rest...}', namespace: site }]\n")
+	in := start(t, listeners+embedded+"namespaces: { site: { loader: { http: { origin: '"+server.URL+"' } } } }\nroutes: [{ path: /, namespace: site }]\n")
 	caches := map[string]taggedCache{
 		"cocache": {address: in.proxy, control: in.api,
 			expire: "POST /v1/namespaces/site/tags/%s/expire", invalidate: "DELETE /v1/namespaces/site/tags/%s"},
