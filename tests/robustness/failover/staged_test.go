@@ -91,6 +91,7 @@ func TestLostWritesAreRepeated(t *testing.T) {
 	for name, write := range map[string]func(*stage) error{
 		"key":    func(s *stage) error { return s.rows.Invalidate(ctx, "a/1") },
 		"tag":    func(s *stage) error { return s.rows.InvalidateTags(ctx, []string{"a"})[0].Err },
+		"expiry": func(s *stage) error { return s.rows.ExpireTags(ctx, []string{"a"})[0].Err },
 		"put":    func(s *stage) error { return s.rows.Put(ctx, "a/1", []byte("1"), cache.PutOptions{}) },
 		"reload": func(s *stage) error { return errorOf(s.rows.Read(ctx, "a/1", cache.Want{Anew: true})) },
 		"delete": func(s *stage) error { return errorOf(keyspace(s).Delete(ctx, "a/1")) },
