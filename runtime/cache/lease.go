@@ -123,7 +123,7 @@ func (c *Cache) release(ctx context.Context, loads []*load) {
 		case l.mode == modeRefresh:
 			l.postponed = l.refreshBackoff().Truncate(time.Millisecond) // the precision of Redis
 			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, l.postponed))
-		case l.grace.replaces && !l.grace.unusable && !l.basis.overtaken: // without a failure and a value to serve, a pause would only delay the next result
+		case l.grace.replaces && !l.grace.unusable && !l.basis.overtaken: // a pause needs a failure, and a value to serve meanwhile
 			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, max(l.backedOff, revalidationPause)))
 		default:
 			leases = append(leases, l1.KeyToken{Key: l.key, Token: l.token})
