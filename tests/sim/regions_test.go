@@ -69,6 +69,9 @@ func (g *region) step(r *rand.Rand) {
 	case n < 9:
 		g.instance(r).read(pick(r, regionNamespaces...), key, r.IntN(2) == 0)
 	case n < 11:
+		for _, each := range g.regions { // so that they have a value to expire
+			each.instance(r).read("rows", key, false)
+		}
 		g.change(r, expiringWrite, "rows", key, func(ctx context.Context, i *regionInstance, _ int) error {
 			return i.rows.ExpireTags(ctx, []string{key})[0].Err
 		})
@@ -148,6 +151,10 @@ func (i *regionInstance) readAfter(position regionlog.Position, w regionWrite, n
 	defer cancel()
 	if i.followers[w.region].Wait(waiting, position) != nil {
 		return
+	}
+	if w.isExpiry { // only an ordinary read accepts the old value
+		time.Sleep(2 * frameBound)
+		i.read(namespace, key, false)
 	}
 	version, ok := i.read(namespace, key, true)
 	if ok && i.repaired(w.region).Before(w.at) {
