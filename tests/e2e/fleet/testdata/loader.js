@@ -5,7 +5,7 @@ export default {
   // The key "a.1" has the tag "a".
   async load(key, ctx) {
     const response = await ctx.fetch(`${ctx.settings.origin}/${ctx.namespace}/${key}`)
-    const tags = ctx.namespace === "tagged" ? [key.split(".")[0]] : []
+    const tags = ["tagged", "gentle"].includes(ctx.namespace) ? [key.split(".")[0]] : []
     if (response.status === 429) return ctx.retry("throttled", { after: "5m" })
     if (response.status === 404) return ctx.absent({ tags })
     if (!response.ok) throw new Error(`origin returned ${response.status}`)
