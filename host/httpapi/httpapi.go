@@ -18,6 +18,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/directory"
@@ -145,12 +146,25 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.fallback.ServeHTTP(w, r)
 		return
 	}
-	c := &call{api: a, Target: where, rejected: rejected}
+	c, _ := calls.Get().(*call)
+	c.api, c.Target = a, where
+	c.rejected = rejected
+	c.serve(w, r)
+	if c.detached {
+		*c = call{}
+		calls.Put(c)
+	}
+}
+
+// calls are those of detached requests. They are zero.
+var calls = sync.Pool{New: func() any { return new(call) }}
+
+func (c *call) serve(w http.ResponseWriter, r *http.Request) {
 	c.Operation = "other"
-	if op, ok := a.table[where.Resource][r.Method]; ok {
+	if op, ok := c.table[c.Resource][r.Method]; ok {
 		c.Operation = op.name
 	}
 	defer c.client.Release()
 	defer c.held.Release()
-	c.Run(&a.listener, w, r, c)
+	c.Run(&c.api.listener, w, r, c)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/host/internal/proxy/respond"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/host/tenant"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -82,12 +83,12 @@ func (c *call) answerLease(want cache.Want, options cache.LeaseOptions) *problem
 	case grant.Bypass != cache.NotDegraded:
 		c.writeGrant(http.StatusAccepted, grantBody{Reason: grant.Bypass.String()})
 	case c.HoldValue(c.Key, &found):
-		c.tell(found)
 		if refused := missing(found, want); refused != nil {
+			c.tell(&found, c.setHeader)
 			return refused
 		}
 		var plan respond.Plan
-		plan.Prepare(&http.Request{}, c.valueOf(&found)) // the conditions of a GET do not apply
+		plan.Prepare(http.MethodGet, httpfield.Header{}, c.valueOf(&found)) // the conditions of a GET do not apply
 		c.writeValue(&plan, &found, "no-store")
 	}
 	return nil

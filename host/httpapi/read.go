@@ -62,9 +62,10 @@ func (c *call) get() *problem.Problem {
 	}
 	want.Held = want.Held || head
 	var found cache.Lookup
-	if err := c.Lookup(c.space.Reader, respond.CompressedSource(c.space, c.Request), c.Key, want, &found); err != nil {
+	if err := c.Lookup(c.space.Reader, respond.CompressedSource(c.space, c.Sent()), c.Key, want, &found); err != nil {
 		return c.readFault(err, want.Held)
 	}
+	c.detached = true                     // a load has only the key and a context
 	if found.Source == cache.FromLoader { // the ID leads to the loader's log entries
 		c.setHeader(request.IDHeader, c.ID())
 	}
@@ -73,7 +74,7 @@ func (c *call) get() *problem.Problem {
 		return c.answerValue(&found)
 	}
 	if refused.Status == http.StatusNotFound {
-		c.tell(found)
+		c.tell(&found, c.setHeader)
 	}
 	return refused
 }
@@ -86,11 +87,11 @@ func withoutReload(want cache.Want) cache.Want {
 }
 
 // tell describes what was found: where, for how long, and in which version.
-func (c *call) tell(found cache.Lookup) {
-	c.setHeader("Cache-Status", caching.Status(found))
-	c.setHeader("Cocache-Ttl", caching.TTL(found.TTL))
-	c.setHeader("Cocache-Version", version(c.space, found))
+func (c *call) tell(found *cache.Lookup, add func(name, value string)) {
+	add("Cache-Status", caching.Status(*found))
+	add("Cocache-Ttl", caching.TTL(found.TTL))
+	add("Cocache-Version", version(c.space, *found))
 	if !c.access.Open() && c.space.CacheControl != "" && c.space.CacheControl != "no-store" { // or a cache on the way could answer others with it
-		c.setHeader("Vary", "Authorization")
+		add("Vary", "Authorization")
 	}
 }

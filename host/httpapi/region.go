@@ -49,7 +49,7 @@ func (c *call) wanted() (cache.Want, *problem.Problem) {
 
 // awaitPosition waits for the writes that the request names, if any, and makes the read see them.
 func (c *call) awaitPosition(want cache.Want) (cache.Want, *problem.Problem) {
-	lines := c.Request.Header[region.PositionHeader]
+	lines := c.Sent().Lines(region.PositionHeader)
 	if lines == nil {
 		return want, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // setHeader leaves out one that has nothing to say. The name is in its canonical form.
@@ -13,6 +14,9 @@ func (c *call) setHeader(name, text string) {
 		c.SetHeader(c.headerValues[:], name, text)
 	}
 }
+
+// FieldWriter serves [httpfield.WriterOf].
+func (c *call) FieldWriter() httpfield.Writer { return httpfield.WriterOf(c.Unwrap()) }
 
 // writeJSON answers with v; descriptions are not for caches.
 func (c *call) writeJSON(v any) {

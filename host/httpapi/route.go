@@ -31,8 +31,9 @@ type call struct {
 	kind     account.Operation
 	space    *directory.Namespace // nil above the namespaces
 	held     tenant.Held          // for its body
+	detached bool                 // nothing refers to the call once it is answered
 
-	headerValues [8]string // backs setHeader, and fits the headers of a value
+	headerValues [4]string // backs setHeader
 }
 
 // NamespaceForClient implements request.Handler.

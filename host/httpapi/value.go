@@ -23,7 +23,7 @@ func (c *call) answerValue(found *cache.Lookup) *problem.Problem {
 		}
 	}
 	var plan respond.Plan
-	plan.Prepare(c.Request, c.valueOf(found))
+	plan.Prepare(c.Request.Method, c.Sent(), c.valueOf(found))
 	switch {
 	case plan.Stored.Kind != httpvalue.Complete:
 		_, err := found.Content(c.space.CodecOf())
@@ -31,7 +31,6 @@ func (c *call) answerValue(found *cache.Lookup) *problem.Problem {
 	case plan.Refused():
 		return problem.Unmatched(plan.ETag)
 	}
-	c.tell(*found)
 	c.writeValue(&plan, found, caching.Control(c.space.CacheControl, found.TTL))
 	return nil
 }
@@ -56,17 +55,20 @@ func (c *call) valueOf(found *cache.Lookup) respond.Value {
 // writeValue sends a value with the headers that keep a tenant's content from acting as a page of
 // the API's own origin.
 func (c *call) writeValue(plan *respond.Plan, found *cache.Lookup, cacheControl string) {
+	plan.Begin(c)
+	plan.Add("Cache-Control", cacheControl)
+	c.tell(found, plan.Add)
 	isResponse := found.ContentType == httpvalue.ContentType
 	if isResponse || found.ContentType != "" && c.space.CodecOf() == policy.Raw {
-		c.setHeader("Content-Security-Policy", "sandbox")
+		plan.Add("Content-Security-Policy", "sandbox")
 	}
 	if isResponse {
-		c.setHeader("Cocache-Loader-Status", strconv.Itoa(plan.Stored.Status))
-		c.setHeader("Cocache-Location", plan.Stored.Get("Location")) // a client would follow Location with its token
+		plan.Add("Cocache-Loader-Status", strconv.Itoa(plan.Stored.Status))
+		plan.Add("Cocache-Location", plan.Stored.Get("Location")) // a client would follow Location with its token
 	}
-	c.setHeader("Cache-Control", cacheControl)
-	c.setHeader("X-Content-Type-Options", "nosniff")
-	plan.Write(c)
+	plan.SetFields()
+	plan.Add("X-Content-Type-Options", "nosniff")
+	plan.Send(c)
 }
 
 // isHarmless reports whether a header of a loader's response is sent on the key API. All tenants

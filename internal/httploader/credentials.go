@@ -6,6 +6,8 @@ import (
 	"net/textproto"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // The canonical names of headers that carry a secret, or an identity that a proxy has authenticated.
@@ -37,7 +39,7 @@ func isCommonCredential(name string) bool {
 	case "Proxy-Authorization": // the origin never sees it
 		return false
 	}
-	if isOrdinary(name) || harmlessNames[name] || strings.HasPrefix(name, "Sec-") { // such as Sec-Fetch-User
+	if httpfield.IsOrdinary(name) || harmlessNames[name] || strings.HasPrefix(name, "Sec-") { // such as Sec-Fetch-User
 		return false
 	}
 	name = hyphenated(name)

@@ -7,13 +7,15 @@ import (
 	"net/textproto"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // maxUnlistedNames limits the other headers that an entry names.
 const maxUnlistedNames = 8
 
 var harmlessNames = setOfHeaders(
-	// Browsers and HTTP clients, besides those of isOrdinary.
+	// Browsers and HTTP clients, besides those of httpfield.IsOrdinary.
 	`Accept-Charset Content-Length Early-Data If-Range Max-Forwards Pragma Purpose Range Save-Data X-Moz X-Purpose
 	Idempotency-Key X-User-Agent Postman-Token Amz-Sdk-Invocation-Id Amz-Sdk-Request X-Amz-User-Agent X-Goog-Api-Client X-Ms-Client-Request-Id
 	Npm-Auth-Type Npm-Command Npm-In-Ci Cocache-Position`,
@@ -42,20 +44,9 @@ func setOfHeaders(lists ...string) map[string]bool {
 	return set
 }
 
-// isOrdinary lists the most common harmless headers. It spares them the searches for credentials and forwarding headers.
-func isOrdinary(name string) bool {
-	switch name {
-	case "Accept", "Accept-Encoding", "Accept-Language", "Cache-Control", "Connection", "Content-Type", "If-Modified-Since", "If-None-Match",
-		"Dnt", "Origin", "Priority", "Referer", "Traceparent", "Upgrade-Insecure-Requests", "User-Agent", "Via", "X-Forwarded-For", "X-Request-Id",
-		"Sec-Browsing-Topics", "Sec-Gpc", "Sec-Purpose", "Sec-Speculation-Tags":
-		return true
-	}
-	return strings.HasPrefix(name, "Sec-Fetch-") || strings.HasPrefix(name, "Sec-Ch-")
-}
-
 func (r *Route) isHarmless(name string) bool {
 	hasPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
-	return isOrdinary(name) || harmlessNames[name] || slices.ContainsFunc(harmlessPrefixes, hasPrefix) || r.HarmlessHeaders.Match(name)
+	return httpfield.IsOrdinary(name) || harmlessNames[name] || slices.ContainsFunc(harmlessPrefixes, hasPrefix) || r.HarmlessHeaders.Match(name)
 }
 
 // unlisted returns the sorted names of the headers that reach the origin, are not known to be harmless, and

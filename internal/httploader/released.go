@@ -2,7 +2,16 @@ package httploader
 
 // The service does not use this file, but programs can reach it through loading.Source.HTTP.
 
-import "net/http"
+import (
+	"net/http"
+
+	"github.com/cocache/cocache/internal/net/httpfield"
+)
+
+// RequestThrough is RequestOf for a request about whose header names nothing is known.
+func (l *Loader) RequestThrough(client *http.Request, target string, trusted bool, o *Route) Request {
+	return RequestOf(l, client, httpfield.Names{}, target, trusted, o)
+}
 
 // NewRequest is RequestThrough for a route with these options, except for their tags.
 func (l *Loader) NewRequest(client *http.Request, target string, trusted bool, o *Options) Request {

@@ -10,13 +10,15 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/internal/net/urlnorm"
 )
 
 // Request is a client's request as the origin sees it. It is not safe for concurrent use.
 type Request struct {
 	loader  *Loader
-	client  *http.Request // nil once it is no longer needed
+	client  *http.Request   // nil once it is no longer needed
+	names   httpfield.Names // of the client's headers
 	route   *Route
 	trusted bool
 	host    string // to forward; empty for the origin's own
@@ -39,10 +41,13 @@ type Request struct {
 	located          bool   // location is set
 }
 
-// RequestThrough describes a client's request for target, a path and query. trusted reports that the
-// client is a proxy whose forwarding headers can be believed.
-func (l *Loader) RequestThrough(client *http.Request, target string, trusted bool, o *Route) Request {
-	r := Request{loader: l, client: client, route: o, trusted: trusted, asked: target, urlForms: o.identify(target), hopByHop: hopByHopOf(client.Header)}
+// RequestOf describes a client's request for target, a path and query. names are those of its headers. trusted
+// reports that the client is a proxy whose forwarding headers can be believed.
+func RequestOf(l *Loader, client *http.Request, names httpfield.Names, target string, trusted bool, o *Route) Request {
+	r := Request{loader: l, client: client, names: names, route: o, trusted: trusted, asked: target, urlForms: o.identify(target)}
+	if r.sent().Lines("Connection") != nil {
+		r.hopByHop = hopByHopOf(client.Header)
+	}
 	if o.PassHost {
 		r.host = NormalHost(client.Host)
 	}
@@ -57,8 +62,12 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 	if r.cookies.identifies {
 		credentials = append(credentials, "Cookie")
 	}
-	for name := range client.Header {
-		ordinary := isOrdinary(name)
+	examined := client.Header
+	if names.AreOrdinary() && len(o.CredentialHeaders) == 0 {
+		examined = nil
+	}
+	for name := range examined {
+		ordinary := httpfield.IsOrdinary(name)
 		r.unusual = r.unusual || !ordinary && name != "Cookie"
 		r.hasUnderscore = r.hasUnderscore || strings.IndexByte(name, '_') >= 0
 		switch {
@@ -74,6 +83,10 @@ func (l *Loader) RequestThrough(client *http.Request, target string, trusted boo
 	r.onlyCookies = len(credentials) == 1 && credentials[0] == "Cookie" && r.credential == noCredential
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)
 	return r
+}
+
+func (r *Request) sent() httpfield.Header {
+	return httpfield.Header{Map: r.client.Header, Names: r.names}
 }
 
 // hasAny reports whether the origin would get one of the named headers.
@@ -172,7 +185,7 @@ func (r *Request) IsAnonymous() bool { return r.audience == anonymous }
 
 // Looped reports whether the request has already passed through this loader.
 func (r *Request) Looped() bool {
-	return slices.ContainsFunc(r.client.Header["Via"], func(via string) bool { return strings.Contains(via, r.loader.via) })
+	return slices.ContainsFunc(r.sent().Lines("Via"), func(via string) bool { return strings.Contains(via, r.loader.via) })
 }
 
 // PassedHeader returns the end-to-end headers of a request whose response is not stored. The caller may change the map.

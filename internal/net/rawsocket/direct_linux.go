@@ -27,6 +27,10 @@ func Direct(socket io.ReadWriter) io.ReadWriter {
 		return socket
 	}
 	s := &stream{socket: socket, raw: raw}
+	s.read.trap, s.write.trap = syscall.SYS_READ, syscall.SYS_WRITE
+	if _, isTCP := socket.(*net.TCPConn); isTCP { // these skip the kernel's checks and notifications for files
+		s.read.trap, s.write.trap = syscall.SYS_RECVFROM, syscall.SYS_SENDTO
+	}
 	s.read.try = s.read.receive
 	s.write.try = s.write.send
 	return s
@@ -78,6 +82,7 @@ func (s *stream) describe(op string, err error) error {
 type call struct {
 	mu     sync.Mutex // held during a Read or Write
 	try    func(fd uintptr) (done bool)
+	trap   uintptr
 	buffer []byte // what has not been written, or what a read may fill
 	n      int
 	errno  syscall.Errno
@@ -98,13 +103,13 @@ func (c *call) run(poll func(func(uintptr) bool) error, b []byte) (int, error) {
 }
 
 func (c *call) receive(fd uintptr) (done bool) {
-	c.transfer(syscall.SYS_READ, fd)
+	c.transfer(fd)
 	return c.errno != syscall.EAGAIN
 }
 
 func (c *call) send(fd uintptr) (done bool) {
 	for len(c.buffer) > 0 {
-		c.transfer(syscall.SYS_WRITE, fd)
+		c.transfer(fd)
 		if c.errno != 0 {
 			return c.errno != syscall.EAGAIN
 		}
@@ -112,13 +117,13 @@ func (c *call) send(fd uintptr) (done bool) {
 	return true
 }
 
-func (c *call) transfer(trap, fd uintptr) {
+func (c *call) transfer(fd uintptr) {
 	for {
 		var n uintptr
 		if monitorAlarm.admit() {
-			n, _, c.errno = syscall.RawSyscall(trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)))
+			n, _, c.errno = syscall.RawSyscall6(c.trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)), 0, 0, 0)
 		} else {
-			n, _, c.errno = syscall.Syscall(trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)))
+			n, _, c.errno = syscall.Syscall6(c.trap, fd, uintptr(unsafe.Pointer(&c.buffer[0])), uintptr(len(c.buffer)), 0, 0, 0)
 		}
 		if c.errno == 0 {
 			c.buffer = c.buffer[n:]

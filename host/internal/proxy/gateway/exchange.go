@@ -37,10 +37,11 @@ type exchange struct {
 	detached   bool   // see Detached
 	limit      string // the setting of the limit that has refused the request
 
+	fields      httpfield.Writer // the server's, once FieldWriter has offered it
 	cacheStatus []string
 	bodyBytes   int64
 
-	headerValues [3]string // backs setHeader, and fits the headers of a value
+	headerValues [1]string // backs setHeader
 }
 
 // NamespaceForClient implements request.Handler. Clients know only URLs.
@@ -69,7 +70,19 @@ func (x *exchange) FieldWriter() httpfield.Writer {
 	if x.route.CORS.Enabled() || len(x.route.LoaderHeaders) > 0 {
 		return nil
 	}
-	return httpfield.WriterOf(x.Unwrap())
+	x.fields = httpfield.WriterOf(x.Unwrap())
+	if x.fields != nil && x.AccessLog {
+		return x
+	}
+	return x.fields
+}
+
+// WriteField implements [httpfield.Writer] for a response whose Cache-Status is logged.
+func (x *exchange) WriteField(name, value string) {
+	if name == "Cache-Status" {
+		x.cacheStatus = append(x.cacheStatus, value)
+	}
+	x.fields.WriteField(name, value)
 }
 
 func (x *exchange) WriteHeader(status int) {
@@ -82,7 +95,7 @@ func (x *exchange) WriteHeader(status int) {
 		return
 	}
 	h := x.Header()
-	if _, typed := h["Content-Type"]; !typed {
+	if _, typed := h["Content-Type"]; !typed && x.fields == nil {
 		h["Content-Type"] = nil // a guessed type could turn a download into a page
 	}
 	if x.route != nil && x.route.CORS.Enabled() {
@@ -95,7 +108,9 @@ func (x *exchange) WriteHeader(status int) {
 	if x.hidesHost && status >= http.StatusMultipleChoices {
 		x.warnOfWrongHost(status, h)
 	}
-	x.cacheStatus = h["Cache-Status"]
+	if x.AccessLog {
+		x.cacheStatus = append(x.cacheStatus, h["Cache-Status"]...)
+	}
 	x.Frame.WriteHeader(status)
 	x.Count() // the response may be a stream
 	x.uncounted = true

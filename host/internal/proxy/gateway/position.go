@@ -18,7 +18,7 @@ func (x *exchange) handlePosition() *problem.Problem {
 		x.TrackWrites()
 		return nil
 	}
-	lines := x.Request.Header[region.PositionHeader]
+	lines := x.Sent().Lines(region.PositionHeader)
 	if lines == nil {
 		return nil
 	}

@@ -30,7 +30,7 @@ func (x *exchange) Serve() *problem.Problem {
 		return x.servePreflight()
 	}
 	x.warnOfUntrustedProxy()
-	dropUpgradeOffers(x.Request.Header)
+	dropUpgradeOffers(x.Sent())
 	if refused := x.acquire(); refused != nil {
 		return refused
 	}
@@ -42,11 +42,11 @@ func (x *exchange) Serve() *problem.Problem {
 
 // dropUpgradeOffers ignores an offer to continue with HTTP/2 or TLS (RFC 9110, section 7.8). Such a
 // tunnel to the origin would reach paths that have no route.
-func dropUpgradeOffers(h http.Header) {
-	for protocol := range httpfield.Members(h["Upgrade"]) {
+func dropUpgradeOffers(h httpfield.Header) {
+	for protocol := range httpfield.Members(h.Lines("Upgrade")) {
 		name, _, _ := strings.Cut(strings.ToLower(protocol), "/")
 		if name == "h2c" || name == "h2" || name == "http" || name == "tls" {
-			delete(h, "Upgrade")
+			delete(h.Map, "Upgrade")
 		}
 	}
 }

@@ -3,8 +3,8 @@ package gateway
 // warnOfUntrustedProxy reports the first request whose forwarding headers are removed. Behind a load balancer
 // that ends TLS, the origin would otherwise redirect every visitor to https again, and nothing would say why.
 func (x *exchange) warnOfUntrustedProxy() {
-	h := x.Request.Header
-	if x.warnedOfProxy.Load() || h["X-Forwarded-Proto"] == nil && h["X-Forwarded-For"] == nil && h["Forwarded"] == nil {
+	h := x.Sent()
+	if x.warnedOfProxy.Load() || h.Lines("X-Forwarded-Proto") == nil && h.Lines("X-Forwarded-For") == nil && h.Lines("Forwarded") == nil {
 		return
 	}
 	if x.FromTrustedProxy() || x.warnedOfProxy.Swap(true) {

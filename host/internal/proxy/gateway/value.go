@@ -21,7 +21,7 @@ func (x *exchange) serveValue(key string) *problem.Problem {
 		return refused
 	}
 	var found cache.Lookup
-	if err := x.Lookup(reader, respond.CompressedSource(x.namespace, x.Request), key, x.want, &found); err != nil {
+	if err := x.Lookup(reader, respond.CompressedSource(x.namespace, x.Sent()), key, x.want, &found); err != nil {
 		return problem.OfRead(x.Request.Context(), err, !x.namespace.Type().Sole())
 	}
 	x.Detached() // a load has only the key and a context
@@ -41,19 +41,16 @@ func (x *exchange) writeValue(key string, found *cache.Lookup, cacheStatus strin
 		return &problem.Problem{Status: http.StatusNotFound, Code: "key-not-found", Detail: "the key does not exist"}
 	}
 	var plan respond.Plan
-	plan.Prepare(x.Request, respond.Value{Namespace: x.namespace, Key: key, Found: *found, Allow: allow})
+	plan.Prepare(x.Request.Method, x.Sent(), respond.Value{Namespace: x.namespace, Key: key, Found: *found, Allow: allow})
+	plan.Begin(x)
 	if !plan.HasCacheControl() {
 		x.setHeader("Cache-Control", caching.Control(x.namespace.CacheControl, found.TTL))
 	}
 	if found.ContentType != httpvalue.ContentType { // a loader's response has the headers that it chose
-		x.setHeader("X-Content-Type-Options", "nosniff")
+		plan.Add("X-Content-Type-Options", "nosniff")
 	}
-	plan.SetFields(x)
-	if stored := x.Header()["Cache-Status"]; stored != nil {
-		x.Header()["Cache-Status"] = append(stored, cacheStatus)
-	} else {
-		x.setHeader("Cache-Status", cacheStatus)
-	}
+	plan.SetFields()
+	plan.Add("Cache-Status", cacheStatus)
 	plan.Send(x)
 	return nil
 }

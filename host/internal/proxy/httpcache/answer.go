@@ -122,7 +122,5 @@ func (x *exchange) pass(ctx context.Context, reason httploader.Reason) *problem.
 }
 
 func (x *exchange) serveEntry(m *match, status string) {
-	h := x.w.Header()
-	h["Cache-Status"] = append(h["Cache-Status"], status)
-	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.Key, Found: m.found, Allow: httploader.Sendable})
+	respond.Write(x.w, x.r, respond.Value{Namespace: x.namespace, Key: m.Key, Found: m.found, Allow: httploader.Sendable}, status)
 }

@@ -233,7 +233,7 @@ func (p *Proxy) readMemory(ctx context.Context, r *httploader.Request, m *match)
 	}
 	if m.client == nil {
 		m.found, hit = p.cache.AtHand(ctx, m.Key)
-	} else if compressed := respond.CompressedSource(m.client.namespace, m.client.r); compressed != nil {
+	} else if compressed := respond.CompressedSource(m.client.namespace, m.client.sent); compressed != nil {
 		m.found, hit = compressed.AtHandCompressed(ctx, m.Key)
 	} else {
 		m.found, hit = m.client.cache.AtHand(ctx, m.Key)

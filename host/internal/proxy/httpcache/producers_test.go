@@ -138,7 +138,7 @@ func (anyHost) ServesHost(string) bool { return true }
 
 func (c *client) WriteValue(key string, found cache.Lookup, cacheStatus string) *problem.Problem {
 	c.Header().Set("Cache-Status", cacheStatus)
-	respond.Write(c, c.request, respond.Value{Namespace: c.namespace, Key: key, Found: found, Allow: httploader.Sendable})
+	respond.Write(c, c.request, respond.Value{Namespace: c.namespace, Key: key, Found: found, Allow: httploader.Sendable}, "")
 	return nil
 }
 

@@ -148,6 +148,7 @@ type exchange struct {
 	*Proxy
 	w       Client
 	r       *http.Request
+	sent    httpfield.Header // of r
 	target  string
 	request httploader.Request
 	relayed *relayed // nil until a response of the origin is relayed
@@ -171,7 +172,8 @@ type exchange struct {
 // want limits the age of a cached response.
 func (p *Proxy) Serve(w Client, r *http.Request, target string, o *httploader.Route, want cache.Want) *problem.Problem {
 	x, _ := exchanges.Get().(*exchange)
-	*x = exchange{Proxy: p, w: w, r: r, target: target, request: p.loader.RequestThrough(r, target, w.FromTrustedProxy(), o)}
+	sent := httpfield.HeaderOf(w, r)
+	*x = exchange{Proxy: p, w: w, r: r, sent: sent, target: target, request: httploader.RequestOf(p.loader, r, sent.Names, target, w.FromTrustedProxy(), o)}
 	defer x.recycle()
 	return x.serve(o, want)
 }

@@ -28,9 +28,9 @@ const (
 	compressedPiece = 4 << 20
 )
 
-// CompressedSource returns the keyspace from whose memory r can be answered without the plain body, or nil.
-func CompressedSource(ns *directory.Namespace, r *http.Request) *cache.Keyspace {
-	if r.Header["Range"] != nil || !acceptsGzip(r.Header) {
+// CompressedSource returns the keyspace from whose memory a request with header h can be answered without the plain body, or nil.
+func CompressedSource(ns *directory.Namespace, h httpfield.Header) *cache.Keyspace {
+	if h.Lines("Range") != nil || !acceptsGzip(h) {
 		return nil
 	}
 	return ns.Keyspace
@@ -38,8 +38,8 @@ func CompressedSource(ns *directory.Namespace, r *http.Request) *cache.Keyspace 
 
 // selectRepresentation sets the entity tag and the coding. What it has to compute for them is
 // attached to the value's copy in memory, where later hits find it.
-func (p *Plan) selectRepresentation(r *http.Request) {
-	v := p.value
+func (p *Plan) selectRepresentation(h httpfield.Header) {
+	v := &p.value
 	var derived httpvalue.Derived
 	if v.Found.Derived != nil {
 		derived = *v.Found.Derived
@@ -52,13 +52,12 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 			derived.ETag, attach = p.ETag, len(p.body) >= keepETagFrom && v.Found.Source == cache.FromL2
 		}
 	}
-	p.negotiated = (len(p.body) > maxUncompressed || derived.BodyOmitted) && !p.fields.fixedCoding && v.Namespace.Keyspace != nil &&
-		(p.isResponse || !httpfield.HasDirective("no-transform", v.Namespace.CacheControl))
-	wantsGzip := p.negotiated && acceptsGzip(r.Header) && !p.wantsRange(r)
+	p.negotiated = (len(p.body) > maxUncompressed || derived.BodyOmitted) && v.Namespace.Keyspace != nil && p.mayCompress()
+	wantsGzip := p.negotiated && acceptsGzip(h) && !p.wantsRange(h)
 	switch {
 	case !hasCopy: // the work would be repeated for every request
 	case wantsGzip && !derived.Compressed:
-		derived.Gzip = compressOnce(v, p.body, derived)
+		derived.Gzip = compressOnce(*v, p.body, derived)
 	case attach:
 		v.Namespace.Keyspace.Attach(v.Key, &v.Found, new(derived))
 	}
@@ -69,9 +68,22 @@ func (p *Plan) selectRepresentation(r *http.Request) {
 	}
 }
 
+// mayCompress reports whether the body has no coding yet, and may get one.
+func (p *Plan) mayCompress() bool {
+	if !p.isResponse {
+		return !httpfield.HasDirective("no-transform", p.value.Namespace.CacheControl)
+	}
+	for name, value := range p.Stored.Fields() {
+		if name == "Content-Encoding" || name == "Cache-Control" && httpfield.HasDirective("no-transform", value) {
+			return false
+		}
+	}
+	return true
+}
+
 // acceptsGzip reports whether the request accepts gzip, and allows a cache to apply it.
-func acceptsGzip(h http.Header) bool {
-	return httpfield.AcceptsGzip(h["Accept-Encoding"]) && !httpfield.HasDirective("no-transform", h["Cache-Control"]...)
+func acceptsGzip(h httpfield.Header) bool {
+	return httpfield.AcceptsGzip(h.Lines("Accept-Encoding")) && !httpfield.HasDirective("no-transform", h.Lines("Cache-Control")...)
 }
 
 func variesByCoding(vary ...string) bool {

@@ -8,25 +8,26 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/directory"
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // preconditions returns 412 or 304 if a condition of the request fails, and otherwise 0.
-func (p *Plan) preconditions(h http.Header) int {
-	if tags, ok := h["If-Match"]; ok {
+func (p *Plan) preconditions(h httpfield.Header) int {
+	if tags := h.Lines("If-Match"); tags != nil {
 		if !listsTag(tags, p.ETag, false) {
 			return http.StatusPreconditionFailed
 		}
-	} else if modified, known := modifiedSince(p.fields.lastModified, h["If-Unmodified-Since"]); known && modified {
+	} else if modified, known := modifiedSince(p.fields.lastModified, h.Lines("If-Unmodified-Since")); known && modified {
 		return http.StatusPreconditionFailed
 	}
-	if tags, ok := h["If-None-Match"]; ok {
+	if tags := h.Lines("If-None-Match"); tags != nil {
 		if listsTag(tags, p.ETag, true) {
 			return http.StatusNotModified
 		}
 		return 0
 	}
 	// Without Last-Modified, a cache uses Date (RFC 9111, section 4.3.2).
-	if modified, known := modifiedSince(cmp.Or(p.fields.lastModified, p.fields.date), h["If-Modified-Since"]); known && !modified {
+	if modified, known := modifiedSince(cmp.Or(p.fields.lastModified, p.fields.date), h.Lines("If-Modified-Since")); known && !modified {
 		return http.StatusNotModified
 	}
 	return 0
@@ -44,19 +45,19 @@ func modifiedSince(stored string, condition []string) (modified, known bool) {
 
 // wantsRange reports whether the Range header applies. A range always refers to the stored body,
 // never to the compressed form, whose bytes may differ between releases.
-func (p *Plan) wantsRange(r *http.Request) bool {
-	if len(r.Header["Range"]) != 1 || p.value.IgnoreRange || p.isHead || p.Stored.Status != http.StatusOK {
+func (p *Plan) wantsRange(h httpfield.Header) bool {
+	if len(h.Lines("Range")) != 1 || p.value.IgnoreRange || p.isHead || p.Stored.Status != http.StatusOK {
 		return false
 	}
-	condition, ok := r.Header["If-Range"]
+	condition := h.Lines("If-Range")
 	switch {
-	case !ok:
+	case condition == nil:
 		return true
 	case len(condition) != 1:
 		return false
 	case isStrong(condition[0]) && p.value.Namespace.Kind != directory.KindStore:
 		return condition[0] == p.ETag && !p.gzipped
-	case p.negotiated && acceptsGzip(r.Header):
+	case p.negotiated && acceptsGzip(h):
 		return false // a date or a store's tag does not say which coding the client has
 	}
 	return condition[0] != "" && (isStrong(p.ETag) && condition[0] == p.ETag || condition[0] == p.fields.lastModified)

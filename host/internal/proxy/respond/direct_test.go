@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
@@ -42,7 +43,7 @@ func TestDirectFieldsAreThoseOfTheHeaderMap(t *testing.T) {
 				for name, values := range headerOf(own) {
 					w.Header()[name] = values
 				}
-				Write(w, &http.Request{Method: http.MethodGet, Header: headerOf(request)}, v)
+				Write(w, &http.Request{Method: http.MethodGet, Header: headerOf(request)}, v, "cocache; hit")
 			}
 			if got, want := sent(direct.fields, direct.Header()), sent(plain.Header()); !reflect.DeepEqual(got, want) {
 				t.Errorf("%q with %q: got %q, want %q", request, own, got, want)
@@ -54,11 +55,22 @@ func TestDirectFieldsAreThoseOfTheHeaderMap(t *testing.T) {
 	}
 }
 
+func TestAnOwnFieldWithALineBreakIsLeftToTheServer(t *testing.T) {
+	v := Value{Namespace: &directory.Namespace{}}
+	for _, value := range []string{"a\nb", "a\rb"} {
+		w := directRecorder{httptest.NewRecorder(), http.Header{}}
+		Write(w, &http.Request{Method: http.MethodGet}, v, value)
+		if w.fields["Cache-Status"] != nil || w.Header().Get("Cache-Status") != value {
+			t.Errorf("%q: the direct fields are %q, and the header map has %q", value, w.fields, w.Header())
+		}
+	}
+}
+
 func TestAFieldWithACarriageReturnIsLeftToTheServer(t *testing.T) {
 	v := stored(t, 200, "body", "Link: a#b")
 	v.Found.Value = strings.Replace(v.Found.Value, "a#b", "a\rb", 1)
 	w := directRecorder{httptest.NewRecorder(), http.Header{}}
-	Write(w, &http.Request{Method: http.MethodGet}, v)
+	Write(w, &http.Request{Method: http.MethodGet}, v, "")
 	if len(w.fields) > 0 {
 		t.Errorf("sent %q unchecked", w.fields)
 	}

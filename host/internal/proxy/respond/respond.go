@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 	"unsafe"
 
@@ -31,17 +32,19 @@ type Value struct {
 	IgnoreRange bool
 }
 
-// Write answers r with v and returns the status. Headers that are already set on w replace the
-// stored ones, except that Vary, Via and Cache-Status are added to them.
-func Write(w http.ResponseWriter, r *http.Request, v Value) int {
+// Write answers r with v. Headers that are already set on w replace the stored ones, except that Vary,
+// Via and Cache-Status are added to them. So is cacheStatus, unless it is empty.
+func Write(w http.ResponseWriter, r *http.Request, v Value, cacheStatus string) {
 	var p Plan
-	p.Prepare(r, v)
-	p.Write(w)
-	return p.Status
+	p.Prepare(r.Method, httpfield.HeaderOf(w, r), v)
+	p.Begin(w)
+	p.SetFields()
+	p.Add("Cache-Status", cacheStatus)
+	p.Send(w)
 }
 
 // Plan is a response that has been decided but not yet written, for a caller that reports a failed
-// precondition in its own format.
+// precondition in its own format, or adds fields. Call Prepare, Begin, SetFields and Send in this order.
 type Plan struct {
 	Status int
 	// ETag is that of the selected coding. It is empty if the stored status is not 2xx.
@@ -57,14 +60,13 @@ type Plan struct {
 	contentRange string // for the statuses 206 and 416
 	negotiated   bool   // the coding depends on Accept-Encoding
 	gzipped      bool
+	out          headerWriter
 }
 
 // summary has the stored fields that decide the response.
 type summary struct {
 	count                    int
 	etag, lastModified, date string
-	fixedCoding              bool // the body has a coding already, or must not get one
-	variesByCoding           bool
 	typed                    bool
 	hasCacheControl          bool
 }
@@ -79,23 +81,18 @@ func summarize(r httpvalue.Response) (s summary) {
 			s.lastModified = value
 		case "Date":
 			s.date = value
-		case "Content-Encoding":
-			s.fixedCoding = true
 		case "Content-Type":
 			s.typed = true
-		case "Vary":
-			s.variesByCoding = s.variesByCoding || variesByCoding(value)
 		case "Cache-Control":
 			s.hasCacheControl = s.hasCacheControl || value != ""
-			s.fixedCoding = s.fixedCoding || httpfield.HasDirective("no-transform", value)
 		}
 	}
 	return s
 }
 
-// Prepare decides how to answer r with v. p must be zero.
-func (p *Plan) Prepare(r *http.Request, v Value) {
-	p.value, p.isHead = v, r.Method == http.MethodHead
+// Prepare decides how to answer a request with v. p must be zero.
+func (p *Plan) Prepare(method string, h httpfield.Header, v Value) {
+	p.value, p.isHead = v, method == http.MethodHead
 	p.Stored.Status, p.Stored.Body = http.StatusOK, v.Found.Value
 	if v.Found.ContentType == httpvalue.ContentType {
 		stored, err := httpvalue.Parse(v.Found.Value)
@@ -105,14 +102,14 @@ func (p *Plan) Prepare(r *http.Request, v Value) {
 		p.Stored, p.isResponse, p.fields = stored, true, summarize(stored)
 	}
 	p.Status, p.body = p.Stored.Status, p.Stored.Body
-	p.selectRepresentation(r)
+	p.selectRepresentation(h)
 	if p.Status >= http.StatusMultipleChoices {
 		return
 	}
-	if status := p.preconditions(r.Header); status != 0 {
+	if status := p.preconditions(h); status != 0 {
 		p.Status, p.body = status, ""
-	} else if p.wantsRange(r) {
-		p.selectRange(r.Header["Range"][0])
+	} else if p.wantsRange(h) {
+		p.selectRange(h.Lines("Range")[0])
 	}
 }
 
@@ -124,26 +121,42 @@ func (p *Plan) Refused() bool {
 // HasCacheControl reports whether the stored response has that field.
 func (p *Plan) HasCacheControl() bool { return p.fields.hasCacheControl }
 
-// Write sends the response.
-func (p *Plan) Write(w http.ResponseWriter) {
-	p.SetFields(w)
-	p.Send(w)
+// Begin starts the response. The rest is fastest while w has no headers.
+func (p *Plan) Begin(w http.ResponseWriter) {
+	p.out.header = w.Header()
+	if p.Status < http.StatusMultipleChoices && p.Stored.IsSendable() {
+		p.out.direct = httpfield.WriterOf(w)
+	}
+	if p.out.direct == nil {
+		const usuallyAdded = 8
+		p.out.values = make([]string, 0, p.fields.count+usuallyAdded)
+	}
 }
 
-// SetFields is the first half of Write. It is fastest while w has no headers.
-func (p *Plan) SetFields(w http.ResponseWriter) {
-	h := headerWriter{header: w.Header()}
-	if p.Status < http.StatusMultipleChoices && p.Stored.IsSendable() {
-		h.direct = httpfield.WriterOf(w)
+// Add sends a field of the caller's, unless its value is empty. Before SetFields, the name must be none
+// that SetFields sends, except Vary.
+func (p *Plan) Add(name, value string) {
+	switch {
+	case value == "":
+	case p.out.header[name] != nil, !isOneLine(value):
+		p.out.header[name] = append(slices.Clip(p.out.header[name]), value)
+	default:
+		p.out.set(name, value)
 	}
-	if h.direct == nil {
-		const computed = 7 // the most fields that are added to the stored ones
-		h.values = make([]string, 0, p.fields.count+computed)
-	}
+}
+
+// isOneLine reports whether a value can bypass the header map, from which the server would clean it.
+func isOneLine(value string) bool {
+	return strings.IndexByte(value, '\n') < 0 && strings.IndexByte(value, '\r') < 0
+}
+
+// SetFields adds the stored fields, and those that describe the response.
+func (p *Plan) SetFields() {
+	h := &p.out
 	if p.Refused() {
 		h.header["Cache-Control"] = []string{"no-store"}
 	} else {
-		p.describe(&h)
+		p.describe(h)
 	}
 	if p.ETag != "" {
 		h.replace("Etag", p.ETag)
@@ -160,7 +173,7 @@ func (p *Plan) hasBody() bool {
 	return p.Status != http.StatusNotModified && p.Status != http.StatusNoContent
 }
 
-// Send is the second half of Write.
+// Send completes the response.
 func (p *Plan) Send(w http.ResponseWriter) {
 	w.WriteHeader(p.Status)
 	if p.hasBody() && !p.isHead {
@@ -173,13 +186,13 @@ func (p *Plan) Send(w http.ResponseWriter) {
 // describe adds the fields that describe the selected representation.
 func (p *Plan) describe(h *headerWriter) {
 	_, typed := h.header["Content-Type"]
-	varies := p.fields.variesByCoding || variesByCoding(h.header["Vary"]...)
+	varies := p.negotiated && variesByCoding(h.header["Vary"]...)
 	if p.isResponse {
-		p.copyFields(h)
+		varies = p.copyFields(h) || varies
 		h.replace("Age", strconv.FormatInt(int64(p.Stored.Age(time.Now())/time.Second), 10))
 	}
 	if p.negotiated && !varies {
-		h.header["Vary"] = append(slices.Clip(h.header["Vary"]), "Accept-Encoding")
+		p.Add("Vary", "Accept-Encoding")
 	}
 	switch {
 	case p.Status == http.StatusNotModified:
@@ -188,15 +201,16 @@ func (p *Plan) describe(h *headerWriter) {
 	case p.isResponse:
 		h.header["Content-Type"] = nil // or the server would guess one
 	default:
-		h.set("Content-Type", p.value.contentType())
+		p.Add("Content-Type", p.value.contentType())
 	}
 	if p.gzipped {
 		h.replace("Content-Encoding", "gzip")
 	}
 }
 
-// copyFields adds the stored fields, which are sorted by name.
-func (p *Plan) copyFields(h *headerWriter) {
+// copyFields adds the stored fields, which are sorted by name. It reports whether they say that a
+// negotiated coding depends on Accept-Encoding.
+func (p *Plan) copyFields(h *headerWriter) (varies bool) {
 	var current string
 	var skip bool
 	var own []string // the caller's values, which follow the stored ones
@@ -206,6 +220,9 @@ func (p *Plan) copyFields(h *headerWriter) {
 		}
 	}
 	for name, value := range p.Stored.Fields() {
+		if p.negotiated && name == "Vary" && p.sends(name) {
+			varies = varies || variesByCoding(value)
+		}
 		if name == current {
 			if !skip {
 				h.add(name, value)
@@ -220,6 +237,7 @@ func (p *Plan) copyFields(h *headerWriter) {
 		}
 	}
 	finish()
+	return varies
 }
 
 // sends reports whether a stored field applies to this response.
@@ -238,7 +256,7 @@ func (p *Plan) sends(name string) bool {
 }
 
 // contentType returns the type of an ordinary value.
-func (v Value) contentType() string {
+func (v *Value) contentType() string {
 	c := v.Namespace.CodecOf()
 	if c == policy.Raw && v.Found.ContentType != "" {
 		return v.Found.ContentType

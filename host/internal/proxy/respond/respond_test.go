@@ -41,7 +41,7 @@ func stored(t testing.TB, status int, body string, fields ...string) Value {
 
 func answer(v Value, method string, headers ...string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
-	Write(w, &http.Request{Method: method, Header: headerOf(headers)}, v)
+	Write(w, &http.Request{Method: method, Header: headerOf(headers)}, v, "")
 	return w
 }
 
@@ -95,7 +95,7 @@ func TestHeaders(t *testing.T) {
 	w := httptest.NewRecorder()
 	w.Header().Set("Cache-Status", "ours")
 	w.Header().Set("Cache-Control", "no-store")
-	Write(w, &http.Request{}, v)
+	Write(w, &http.Request{}, v, "")
 	for name, want := range map[string][]string{
 		"Link": {"a", "b"}, "Cache-Status": {"origin", "ours"}, "Cache-Control": {"no-store"}, "X-Hidden": nil, "Content-Type": nil, "Age": {"7"},
 	} {
@@ -149,6 +149,18 @@ func TestCodings(t *testing.T) {
 	}
 }
 
+func TestANegotiatedResponseVariesByCodingOnce(t *testing.T) {
+	v := stored(t, 200, strings.Repeat("compressible ", 200), "Vary: Origin", "Vary: accept-encoding")
+	v.Namespace.Keyspace = &cache.Keyspace{}
+	if got := answer(v, "GET").Header()["Vary"]; !slices.Equal(got, []string{"Origin", "accept-encoding"}) {
+		t.Errorf("Vary is %q", got)
+	}
+	v.Allow = func(name string) bool { return name != "Vary" } // as on the key API
+	if got := answer(v, "GET").Header()["Vary"]; !slices.Equal(got, []string{"Accept-Encoding"}) {
+		t.Errorf("without the stored field, Vary is %q", got)
+	}
+}
+
 // FuzzRange compares ranges with those of net/http, which accepts some malformed ones as well.
 func FuzzRange(f *testing.F) {
 	const body = "0123456789"
@@ -172,6 +184,6 @@ func BenchmarkHit(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(w.Header())
-		Write(w, r, v)
+		Write(w, r, v, "")
 	}
 }

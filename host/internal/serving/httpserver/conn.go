@@ -11,6 +11,8 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // bufferSize is the size of the read buffer and the most response body that is buffered.
@@ -116,6 +118,7 @@ func (c *conn) readRequest(timeout time.Duration) (*http.Request, net.Conn) {
 		_, _ = c.in.Discard(size) // it is buffered
 		return r, nil
 	}
+	c.fields.names = httpfield.Names{}
 	c.idleSince = time.Time{} // the rest of the head, and a body, have their own deadlines
 	c.source.start(buffered, timeout)
 	r, err := c.parseRequest(buffered)

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/cocache/cocache/internal/net/httpfield"
 )
 
 // maxReusedFields is the size of the largest header map that a connection keeps for its next request.
@@ -21,25 +23,28 @@ type requestHead struct {
 	header  http.Header
 }
 
-// field is a parsed header line. It is never changed, so requests can share it.
+// field is a parsed header line. Requests share its values.
 type field struct {
 	line, name, value string
-	values            []string // has only value
+	values            []string        // has only value
+	names             httpfield.Names // has only name
 }
 
 // fieldCache has the fields of a connection's previous request. Clients repeat most of them, and
 // comparing a line takes less time and memory than parsing it.
-type fieldCache struct{ previous, current []field }
+type fieldCache struct {
+	fields []field
+	names  httpfield.Names // of the request that parse has accepted last
+}
 
 // parseSimpleGet parses the most common kind of request with much less work than
 // [http.ReadRequest]: a supported GET without a body, whose whole head is at the start of buffered. It
 // returns the same request and the size of its head, or nil for anything that is not that simple.
 func (h *requestHead) parseSimpleGet(buffered []byte, known *fieldCache) (_ *http.Request, size int) {
-	end := bytes.Index(buffered, []byte("\r\n\r\n"))
-	if end < 0 || !bytes.HasPrefix(buffered, []byte("GET /")) {
+	if !bytes.HasPrefix(buffered, []byte("GET /")) {
 		return nil, 0
 	}
-	line, rest, _ := bytes.Cut(buffered[len("GET "):end+len("\r\n")], []byte("\r\n"))
+	line, rest, _ := bytes.Cut(buffered[len("GET "):], []byte("\r\n"))
 	line, ok := bytes.CutSuffix(line, []byte(" HTTP/1.1"))
 	if !ok || bytes.IndexByte(line, ' ') >= 0 {
 		return nil, 0
@@ -49,16 +54,17 @@ func (h *requestHead) parseSimpleGet(buffered []byte, known *fieldCache) (_ *htt
 		return nil, 0
 	}
 	if h.header == nil || len(h.header) > maxReusedFields {
-		h.header = make(http.Header, bytes.Count(rest, []byte("\n")))
+		h.header = make(http.Header, min(bytes.Count(rest, []byte("\n")), maxReusedFields))
 	}
 	clear(h.header)
 	h.request = http.Request{Method: http.MethodGet, URL: &h.url, RequestURI: target, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: h.header, Body: http.NoBody}
 	r := &h.request
-	if !known.parse(r, rest) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
+	rest, ok = known.parse(r, rest)
+	if !ok || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return nil, 0
 	}
-	return r, end + len("\r\n\r\n")
+	return r, len(buffered) - len(rest)
 }
 
 // parseTarget sets h.url like [url.ParseRequestURI], which it calls only if something needs escaping or may be invalid.
@@ -85,51 +91,74 @@ func isPlainPath(path string) bool {
 	return true
 }
 
-// parse adds lines to r. It reports false if one is malformed or repeated, or if net/http has rules for it.
-func (c *fieldCache) parse(r *http.Request, lines []byte) bool {
-	defer c.advance()
-	for len(lines) > 0 {
-		f := c.first(lines)
+// parse adds the lines before an empty one to r, and returns what follows that. It reports false if a line is
+// incomplete, malformed or repeated, or if net/http has rules for it.
+func (c *fieldCache) parse(r *http.Request, lines []byte) (rest []byte, ok bool) {
+	count := 0
+	defer func() { c.keep(count) }()
+	c.names = httpfield.NoNames()
+	for len(lines) < 2 || string(lines[:2]) != "\r\n" {
+		f := c.place(count, lines)
 		lines = lines[len(f.line):]
-		c.current = append(c.current, f)
+		count++
 		switch f.name {
 		case "Host":
 			if r.Host != "" || f.value == "" {
-				return false
+				return nil, false
 			}
 			r.Host = f.value
 			continue
 		case "Connection":
 			r.Close = httpguts.HeaderValuesContainsToken(f.values, "close")
 		case "", "Content-Length", "Transfer-Encoding", "Pragma", "Expect", "Te", "Upgrade":
-			return false
+			return nil, false
 		}
 		r.Header[f.name] = f.values
+		c.names = c.names.Union(f.names)
 	}
-	return len(r.Header) == len(c.current)-1
+	return lines[2:], len(r.Header) == count-1
 }
 
-// advance makes the current request the previous one.
-func (c *fieldCache) advance() {
-	clear(c.previous)
-	c.previous, c.current = c.current, c.previous[:0]
-	if len(c.previous) > maxReusedFields {
-		c.previous = nil
+// keep forgets the fields that follow those of the current request.
+func (c *fieldCache) keep(count int) {
+	clear(c.fields[count:])
+	c.fields = c.fields[:count]
+	if count > maxReusedFields {
+		c.fields = nil
 	}
 }
 
-// first returns the field of the first line. lines must end with a line feed.
-func (c *fieldCache) first(lines []byte) field {
-	line := lines[:bytes.IndexByte(lines, '\n')+1]
-	for i := range c.previous {
-		f := &c.previous[(len(c.current)+i)%len(c.previous)]  // most often it is at the same position
-		if f.line == string(line) && f.values[0] == f.value { // a handler may have changed it
-			return *f
-		}
+// place puts the field of the first line at an index, and leaves the earlier fields alone.
+func (c *fieldCache) place(at int, lines []byte) *field {
+	found := at
+	for found < len(c.fields) && !c.fields[found].starts(lines) {
+		found++
 	}
-	f := field{line: string(line)}
-	f.name, f.value = parseField(f.line)
+	if found == len(c.fields) {
+		c.fields = append(c.fields, newField(string(lines[:bytes.IndexByte(lines, '\n')+1])))
+	}
+	if found != at {
+		c.fields[at], c.fields[found] = c.fields[found], c.fields[at]
+	}
+	return &c.fields[at]
+}
+
+// starts reports whether f is the field of the first line.
+func (f *field) starts(lines []byte) bool {
+	isUnchanged := f.values[0] == f.value // by a handler
+	return isUnchanged && f.name != "" && len(lines) >= len(f.line) && f.line == string(lines[:len(f.line)])
+}
+
+// newField parses a line. An empty one stands for a line that has not ended, and gives a field without a name.
+func newField(line string) field {
+	f := field{line: line}
+	if line != "" {
+		f.name, f.value = parseField(line)
+	}
 	f.values = []string{f.value}
+	if f.name != "" {
+		f.names = httpfield.NamesOf(f.name)
+	}
 	return f
 }
 

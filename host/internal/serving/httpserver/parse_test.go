@@ -29,6 +29,14 @@ func TestSimpleRequestsAreThoseOfReadRequest(t *testing.T) {
 			}
 		}
 	}
+	for size := range len(original) {
+		if got, _ := head.parseSimpleGet([]byte(original[:size]), known); got != nil {
+			t.Errorf("accepted the incomplete %q", original[:size])
+		}
+		if got, _ := head.parseSimpleGet([]byte(original), known); got == nil {
+			t.Errorf("refused the whole request after %q", original[:size])
+		}
+	}
 	if accepted < 5000 {
 		t.Errorf("only %d requests were simple", accepted)
 	}

@@ -21,7 +21,7 @@ import (
 type response struct {
 	conn   *conn
 	header http.Header
-	out    bytes.Buffer // the head and framing that have not been sent
+	out    bytes.Buffer // the head and framing that have not been sent, or a whole small response
 	fields []byte       // those of WriteField, until the status is known
 	body   []byte       // body bytes that have not been sent
 	date   dateCache
@@ -37,7 +37,6 @@ type responseState struct {
 	length      int64 // the declared Content-Length, or -1
 	written     int64
 	sniff       bool // the handler left Content-Type to the server
-	typed       bool // WriteField got Content-Type or Content-Encoding
 	dated       bool // WriteField got Date
 	headEnded   bool
 	chunked     bool
@@ -68,6 +67,9 @@ func (w *response) Header() http.Header { return w.header }
 // ReleaseRequest says that nothing uses the request after the handler has returned.
 func (w *response) ReleaseRequest() { w.conn.released = true }
 
+// RequestNames serves [httpfield.HeaderOf].
+func (w *response) RequestNames() httpfield.Names { return w.conn.fields.names }
+
 // FieldWriter serves [httpfield.WriterOf].
 func (w *response) FieldWriter() httpfield.Writer { return w }
 
@@ -77,8 +79,6 @@ func (w *response) WriteField(name, value string) {
 	case "Content-Length":
 		w.setLength(value)
 		return
-	case "Content-Type", "Content-Encoding":
-		w.typed = true
 	case "Date":
 		w.dated = true
 	}
@@ -103,20 +103,20 @@ func (w *response) WriteHeader(status int) {
 	if status < 100 || status == http.StatusSwitchingProtocols || status > 999 {
 		panic(fmt.Sprintf("unsupported response status %d", status))
 	}
-	w.out.WriteString("HTTP/1.1 ")
-	w.writeInt(int64(status), 10)
-	w.out.WriteByte(' ')
-	w.out.WriteString(http.StatusText(status))
-	w.out.WriteString("\r\n")
+	line := strconv.AppendInt(append(w.out.AvailableBuffer(), "HTTP/1.1 "...), int64(status), 10)
+	w.out.Write(append(append(append(line, ' '), http.StatusText(status)...), "\r\n"...))
 	if status < http.StatusOK {
 		w.sendInterim()
 		return
 	}
 	w.status = status
-	w.takeFramingHeaders()
+	w.sniff = len(w.fields) == 0
 	w.out.Write(w.fields)
 	w.fields = w.fields[:0]
-	w.writeFields()
+	if len(w.header) > 0 {
+		w.takeFramingHeaders()
+		w.writeFields()
+	}
 	if _, set := w.header["Date"]; !set && !w.dated {
 		w.out.Write(w.date.line(time.Now()))
 	}
@@ -167,7 +167,7 @@ func (w *response) takeFramingHeaders() {
 		delete(h, "Content-Type")
 	}
 	_, typed := h["Content-Type"]
-	w.sniff = !typed && !w.typed && len(h["Content-Encoding"]) == 0
+	w.sniff = w.sniff && !typed && len(h["Content-Encoding"]) == 0
 }
 
 func (w *response) statusAllowsBody() bool {
@@ -189,10 +189,17 @@ func (w *response) Write(p []byte) (int, error) {
 	if w.written += int64(len(p)); w.length >= 0 && w.written > w.length {
 		return 0, http.ErrContentLength
 	}
-	if len(w.body)+len(p) <= bufferSize {
+	isWhole := int64(len(p)) == w.length && !w.headEnded && !w.isHead
+	switch {
+	case len(w.body)+len(p) > bufferSize:
+		if err := w.send(p, false); err != nil {
+			return 0, err
+		}
+	case isWhole && w.requestBody == nil: // the head depends on nothing further, which saves a copy
+		w.endHead(p, false)
+		w.out.Write(p)
+	default:
 		w.body = append(w.body, p...)
-	} else if err := w.send(p, false); err != nil {
-		return 0, err
 	}
 	return len(p), nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"net/http"
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/tenantlog"
@@ -19,7 +18,7 @@ const maxIDBytes = 128
 // ID names the request in errors and logs. It is the ID that the client or a proxy sent, or else a random one.
 func (f *Frame) ID() string {
 	if f.id == "" {
-		f.id = givenID(f.Request)
+		f.id = f.givenID()
 	}
 	if f.id == "" {
 		var id [8]byte
@@ -36,14 +35,14 @@ func (f *Frame) LoadContext() context.Context {
 
 // echoID repeats the client's ID in the response. It shares the request's memory.
 func (f *Frame) echoID() {
-	if givenID(f.Request) != "" {
+	if f.givenID() != "" {
 		f.Header()[IDHeader] = f.Request.Header[IDHeader][:1:1]
 	}
 }
 
 // givenID returns the ID that was sent, or "" if there is no usable one.
-func givenID(r *http.Request) string {
-	given := r.Header[IDHeader]
+func (f *Frame) givenID() string {
+	given := f.Sent().Lines(IDHeader)
 	if len(given) != 1 || len(given[0]) > maxIDBytes || strings.ContainsFunc(given[0], unprintable) {
 		return ""
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/runtime/cache"
 )
@@ -44,7 +45,7 @@ type Listener struct {
 }
 
 // Frame is one request, and also its http.ResponseWriter. It is not safe for concurrent use.
-// Every hit allocates the struct that embeds it, so its fields are packed.
+// Every hit clears the struct that embeds it, so its fields are packed.
 type Frame struct {
 	// Request is replaced whenever its context gains a value.
 	Request *http.Request
@@ -56,6 +57,7 @@ type Frame struct {
 	listener *Listener
 	handler  Handler
 	w        http.ResponseWriter
+	names    httpfield.Names    // of the request's headers
 	began    time.Duration      // since start
 	id       string             // empty until it is needed
 	receipt  *regionlog.Receipt // nil unless the request may write in a region
@@ -90,7 +92,7 @@ var start = time.Now()
 // to cut the connection.
 func (f *Frame) Run(l *Listener, w http.ResponseWriter, r *http.Request, h Handler) {
 	f.listener, f.w, f.began = l, w, time.Since(start)
-	f.handler = h
+	f.handler, f.names = h, httpfield.HeaderOf(w, r).Names
 	span := f.startTrace(r)
 	var refused *problem.Problem
 	defer func() {
@@ -115,6 +117,14 @@ func (f *Frame) Run(l *Listener, w http.ResponseWriter, r *http.Request, h Handl
 	case f.status == 0:
 		h.WriteHeader(http.StatusOK)
 	}
+}
+
+// RequestNames serves [httpfield.HeaderOf].
+func (f *Frame) RequestNames() httpfield.Names { return f.names }
+
+// Sent returns the request's header.
+func (f *Frame) Sent() httpfield.Header {
+	return httpfield.Header{Map: f.Request.Header, Names: f.names}
 }
 
 // ReleaseRequest lets the server reuse the request's memory. Call it only if no goroutine can still use the request.

@@ -39,7 +39,8 @@ func (end spanFunc[A]) End(a Answer) { end(A(a)) }
 // startTrace sets f.Request, with the client's trace context for loaders. Several traceparent
 // headers count as none, as the standard requires. The span is nil without a Tracer.
 func (f *Frame) startTrace(r *http.Request) (span Span) {
-	if parent := r.Header["Traceparent"]; len(parent) == 1 {
+	f.Request = r
+	if parent := f.Sent().Lines("Traceparent"); len(parent) == 1 {
 		place := capability.Place{Parent: parent[0], State: strings.Join(r.Header["Tracestate"], ",")}
 		r = r.WithContext(capability.WithTrace(r.Context(), place))
 	}
