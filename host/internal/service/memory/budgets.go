@@ -9,11 +9,15 @@ import (
 // fallbackMemory is assumed if the size of the machine's memory is unknown.
 const fallbackMemory = 3 << 30
 
-// LoaderBudget returns the default of limits.max-loader-memory: a third of the container's
-// memory limit, or of the machine's memory if there is none.
-func LoaderBudget() int64 { return available() / 3 }
+// LoaderBudget returns the default of limits.max-loader-memory.
+func LoaderBudget() int64 { return usable() / 3 }
 
-// available returns the container's limit as it was last read, or else the machine's memory.
+// usable returns the available memory, or GOMEMLIMIT if that is less. No default budget may be derived from
+// the available memory alone, because GOMEMLIMIT is how an operator states a limit that the service cannot see.
+func usable() int64 { return min(available(), goLimit()) }
+
+// available returns the memory that the service may use: the container's limit as it was last read, or else
+// the machine's memory.
 func available() int64 {
 	if limit := knownContainerLimit().Bytes; limit > 0 {
 		return limit
@@ -56,12 +60,12 @@ type Usage struct {
 	Reserved int64
 }
 
-// Measure returns the current Usage. Its limit is GOMEMLIMIT, or what the loaders' default budget leaves of the
-// container's or the machine's memory, if that is less.
+// Measure returns the current Usage. Its limit is two thirds of the available memory, or GOMEMLIMIT if that
+// is less. The last third is for loaders, whose memory GOMEMLIMIT does not count.
 func (l *Local) Measure() Usage {
 	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	metrics.Read(samples)
-	limit := min(available()-LoaderBudget(), goLimit())
+	limit := min(available()-available()/3, goLimit())
 	return Usage{
 		Collections: samples[0].Value.Uint64(),
 		Used:        max(int64(samples[1].Value.Uint64()+samples[2].Value.Uint64())-l.Budget.Used(), 0),

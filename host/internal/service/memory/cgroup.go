@@ -20,6 +20,7 @@ import (
 // Limit is the memory that the cgroups allow this process. The zero Limit is none.
 type Limit struct {
 	// Bytes is the lowest limit of the process's cgroup and of its ancestors, and at most the machine's memory.
+	// That includes an ancestor which shows only in MemTotal.
 	Bytes int64
 	// IsOwn reports that the process's own cgroup sets Bytes. Other programs share the limit of an ancestor, and
 	// the machine.
@@ -48,6 +49,11 @@ func ContainerLimit() Limit {
 // readLimit completes hard, which is the lowest hard limit of all ancestors, or 0.
 func readLimit(root fs.FS, hard, machine int64) Limit {
 	lowest := cmp.Or(hard, math.MaxInt64)
+	// An LXC guest may not see the cgroup that limits it. lxcfs puts that limit into /proc/meminfo, while
+	// sysinfo reports the host. Elsewhere the two are equal.
+	if total := readMemTotal(root); total < machine {
+		lowest = min(lowest, total)
+	}
 	own := int64(math.MaxInt64)
 	for dir, isOwn := range cgroupDirs(root) {
 		lowest = min(lowest, readBytes(root, dir, "memory.high"))
@@ -71,6 +77,18 @@ func readBytes(root fs.FS, dir, name string) int64 {
 	}
 	return math.MaxInt64
 }
+
+// readMemTotal returns the largest number if /proc/meminfo is missing or has no plausible total.
+func readMemTotal(root fs.FS) int64 {
+	text, _ := fs.ReadFile(root, "proc/meminfo") // other systems have none
+	if line := memTotal().FindSubmatch(text); line != nil {
+		kibibytes, _ := strconv.ParseInt(string(line[1]), 10, 64) // the pattern admits only numbers that fit
+		return kibibytes << 10
+	}
+	return math.MaxInt64
+}
+
+var memTotal = lazy.Regexp(`(?m)^MemTotal:\s*([1-9]\d{0,14}) kB$`)
 
 // cgroupDirs yields the directories of the process's memory cgroup and of its visible ancestors, and whether
 // each is the process's own.

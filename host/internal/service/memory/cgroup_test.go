@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"strconv"
 	"testing"
 	"testing/fstest"
 )
@@ -33,6 +34,36 @@ func TestMemoryHighLowersTheLimit(t *testing.T) {
 		}
 		if got := readLimit(root, c.hard, 1000).Bytes; got != c.want {
 			t.Errorf("%s: limit %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestMemTotalShowsAHiddenLimit(t *testing.T) {
+	const machine, guest = 8 << 30, 2 << 30
+	const ofGuest, ofMachine = "MemTotal:        2097152 kB\nMemFree: 1 kB\n", "MemTotal: 8388608 kB\n"
+	for name, c := range map[string]struct {
+		meminfo string
+		own     int64 // memory.max
+		want    Limit
+	}{
+		"an LXC guest":                   {ofGuest, 0, Limit{Bytes: guest}},
+		"a unit in the guest":            {ofGuest, guest / 2, Limit{Bytes: guest / 2, IsOwn: true}},
+		"a unit above the guest's limit": {ofGuest, guest * 2, Limit{Bytes: guest}},
+		"a container with lxcfs":         {ofGuest, guest, Limit{Bytes: guest, IsOwn: true}},
+		"a machine":                      {ofMachine, 0, Limit{}},
+		"more than the machine has":      {"MemTotal: 9000000 kB\n", 0, Limit{}},
+		"zero":                           {"MemTotal: 0 kB\n", 0, Limit{}},
+		"too large for bytes":            {"MemTotal: 9007199254740993 kB\n", 0, Limit{}},
+		"an empty file":                  {"", 0, Limit{}},
+	} {
+		root := fstest.MapFS{
+			"proc/meminfo":             {Data: []byte(c.meminfo)},
+			"proc/self/cgroup":         {Data: []byte("0::/\n")},
+			"proc/self/mountinfo":      {Data: []byte("30 22 0:26 / /sys/fs/cgroup rw - cgroup2 cgroup2 rw\n")},
+			"sys/fs/cgroup/memory.max": {Data: []byte(strconv.FormatInt(c.own, 10))},
+		}
+		if got := readLimit(root, c.own, machine); got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 	}
 }

@@ -133,7 +133,7 @@ func ownLimit() int64 {
 	if !knownContainerLimit().IsOwn && goLimit() > available() {
 		return 0
 	}
-	return min(available(), goLimit())
+	return usable()
 }
 
 // goLimit returns GOMEMLIMIT, or the largest number if that is not set.

@@ -56,6 +56,20 @@ func TestTheBudgetForCachedValues(t *testing.T) {
 	}
 }
 
+func TestTheDefaultBudgetsFitIntoGOMEMLIMIT(t *testing.T) {
+	for _, limit := range []int64{256 * mebibyte, 512 * mebibyte, 4096 * mebibyte} {
+		inContainer(t, 64<<30)
+		t.Setenv("GOMEMLIMIT", "set")
+		previous := debug.SetMemoryLimit(limit)
+		s := Settings{BufferBytes: BufferBudget()}
+		values, loaders := s.localLimit(true), LoaderBudget()
+		debug.SetMemoryLimit(previous)
+		if values+loaders+s.BufferBytes > limit {
+			t.Errorf("of %d bytes, values get %d, loaders %d and large answers %d", limit, values, loaders, s.BufferBytes)
+		}
+	}
+}
+
 func TestAMachineKeepsMostOfItsMemoryForOtherPrograms(t *testing.T) {
 	inContainer(t, 0)
 	if got, want := NewLocal(Settings{}, slog.Default()).Budget.Limit(), available()/4; got != want {

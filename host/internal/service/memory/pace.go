@@ -45,7 +45,7 @@ func Pace(ctx context.Context, cached func() int64) {
 	// A periodic check would leave a small heap's percentage in force while the heap grows.
 	collected, recheck := nextCollection(), time.After(recheckDelay)
 	for {
-		set(gcPercent(liveHeap(), cached(), min(ampleHeadroom, available()/8)))
+		set(gcPercent(liveHeap(), cached(), min(ampleHeadroom, usable()/8)))
 		select {
 		case <-ctx.Done():
 			return
