@@ -432,7 +432,7 @@ func (e *entry) Close(ctx context.Context) (err error) {
 		if backlog, err = cache.Retire(ctx, last.Space); backlog.Len() > 0 {
 			e.log.Warn("namespace closed with pending invalidations; still retrying", "pending", backlog.Len())
 		}
-		queue = r.spool.keep(e.name, backlog)
+		queue = e.saveFinalQueue(backlog)
 	}
 	err = errors.Join(err, last.source.GiveWay(ctx, nil))
 	last.storage.Flush(ctx)

@@ -52,6 +52,7 @@ type entry struct {
 	inflight           *tenant.Inflight
 	log                *slog.Logger
 	closed             chan struct{}
+	snapshot           queueSnapshot
 
 	// The entry is part of the generations from addedIn up to, but without, removedIn.
 	addedIn   int

@@ -2,9 +2,9 @@ package registry
 
 // This file keeps the queued invalidations of closed namespaces on disk until they are delivered (rule 5).
 //
-// A closed namespace's queue only shrinks, so its file is written once and never changed. Whichever instance has
-// delivered all of a file removes it. Instances that share a directory therefore need no lock: at worst, several
-// deliver the same file.
+// A file is written once and never changed. A closed namespace's queue only shrinks, and a snapshot of an open one
+// (snapshot.go) is replaced by a file with another name. Whichever instance has delivered all of a file removes it.
+// Instances that share a directory therefore need no lock: at worst, several deliver the same file.
 
 import (
 	"cmp"
@@ -73,23 +73,34 @@ func spoolDir(cfg *config.Config) string {
 
 func (s *spool) dir() string { return spoolDir(s.service.View().Config) }
 
-// spooled is a backlog that accepts no more invalidations.
+// spooled is a backlog as it was at one moment.
 type spooled struct {
 	cache.Backlog
-	name   string   // the storage name
-	stored []byte   // what it held when it was closed or restored
-	paths  []string // the files that hold that
+	name     string   // the storage name
+	stored   []byte   // what it held at that moment
+	paths    []string // the files that hold that
+	outdated []string // the files of earlier moments, which stay until this one is saved or delivered
 }
 
-// keep saves the backlog of a namespace that has just closed. That precedes the wait for Redis, which a supervisor
-// may end by killing the process. The caller must pass the result to deliver.
-func (s *spool) keep(name string, backlog cache.Backlog) *spooled {
+// keep saves a backlog in place of an earlier result for it, which may be nil. That precedes every wait, which a
+// supervisor may end by killing the process. The caller must pass the last result to deliver.
+func (s *spool) keep(name string, backlog cache.Backlog, earlier *spooled) *spooled {
 	q := &spooled{Backlog: backlog, name: name}
-	if backlog.Len() > 0 {
-		q.stored = backlog.Encode()
-		_ = s.save(q) // deliver tries again, and reports a loss
+	if earlier != nil {
+		q.outdated = slices.Concat(earlier.outdated, earlier.paths)
 	}
+	if backlog.Len() == 0 {
+		s.removeOutdated(q)
+		return q
+	}
+	q.stored = backlog.Encode()
+	_ = s.save(q) // deliver tries again, and reports a loss
 	return q
+}
+
+func (s *spool) removeOutdated(q *spooled) {
+	s.remove(q.outdated)
+	q.outdated = nil
 }
 
 // save writes q to the current directory, unless it is there. A reload may have changed deploy.dir.
@@ -109,6 +120,7 @@ func (s *spool) save(q *spooled) error {
 		return err
 	}
 	q.paths = append(q.paths, path)
+	s.removeOutdated(q)
 	return nil
 }
 
@@ -125,7 +137,7 @@ func (s *spool) claim(path string) bool {
 func (s *spool) deliver(ctx context.Context, q *spooled) {
 	failed := q.Await(ctx)
 	if failed == 0 {
-		s.remove(q.paths)
+		s.remove(slices.Concat(q.paths, q.outdated))
 		return
 	}
 	log := s.service.opts.Log.With("namespace", q.name, "keys", failed)

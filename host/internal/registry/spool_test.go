@@ -55,6 +55,8 @@ type instance struct {
 	log    *capture.Buffer
 	expire context.CancelFunc
 	exit   func()
+	// beginShutdown stands for the signal. The namespaces stay open, as they do while a request runs.
+	beginShutdown context.CancelFunc
 }
 
 func (f restarts) start(namespaces ...string) instance {
@@ -71,14 +73,18 @@ func (f restarts) startWith(change func(*config.Config), namespaces ...string) i
 	o.Redis = l1.Open(l1.Options{Mode: l1.Standalone, Addresses: []string{"embedded"}, Dial: f.redis.Dial, Logger: o.Log})
 	feed := channel.Open(o.Redis, channel.Options{Logger: o.Log})
 	o.Feed = feed
-	in.exit = sync.OnceFunc(func() {
-		feed.Close()
-		o.Redis.Close()
-	})
 	o.Region = region.New(cfg, region.Options{Redis: o.Redis, Log: o.Log})
 	var deadline context.Context
 	deadline, in.expire = context.WithCancel(context.Background())
 	in.Registry = New(deadline, cfg, o)
+	var stopping context.Context
+	stopping, in.beginShutdown = context.WithCancel(context.Background())
+	stopSaving := in.SaveQueuesFrom(stopping)
+	in.exit = sync.OnceFunc(func() {
+		stopSaving()
+		feed.Close()
+		o.Redis.Close()
+	})
 	if err := in.Apply(f.Context(), cfg); err != nil {
 		f.Fatal(err)
 	}
@@ -89,6 +95,7 @@ func (f restarts) startWith(change func(*config.Config), namespaces ...string) i
 func (in instance) stop() {
 	in.redis.Refuse(refusal)
 	defer in.redis.Refuse("")
+	in.beginShutdown()
 	in.expire()
 	_ = in.Close() // it may report the deadline
 	in.exit()

@@ -29,8 +29,12 @@ var kindNames = map[invalidation.Kind]string{
 	failover.Note:           "record",
 }
 
-// Encode returns the stored form of the queue.
-func (r *Retrier) Encode() []byte { return encode(r.queue.Snapshot()) }
+// Encode returns the stored form of the queue. Equal queues have the same form.
+func (r *Retrier) Encode() []byte {
+	keys, dirty := r.queue.Snapshot()
+	slices.Sort(keys)
+	return encode(keys, dirty)
+}
 
 // Restore queues what Encode has returned in another process. If it cannot read all of that, it queues an
 // invalidation of the whole namespace instead, and says why.
