@@ -70,7 +70,7 @@ func CheckReplication(ctx context.Context, cfg *config.Config) (warnings []confi
 	return warnings, checkStatements(ctx, cfg)
 }
 
-// CheckTenants reads the stored tenants, and warns of those that cfg would not serve, and of each host,
+// CheckTenants reads the stored tenants, and warns of those that cfg would not serve or its Redis lacks, and of each host,
 // database or origin that two owners would have under cfg. It changes nothing. Records that cannot be read are a warning too.
 func CheckTenants(ctx context.Context, cfg *config.Config) (warnings []config.Fault) {
 	if !cfg.Tenants.Enabled() {

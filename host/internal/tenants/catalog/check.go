@@ -102,7 +102,8 @@ func (c *Catalog) CheckPlans(ctx context.Context, cfg *config.Config) error {
 }
 
 // StoredWarnings is Warnings without a running service, so it parses every definition. It reads
-// the records from Redis, or from the disk copy if redis is nil, and changes none.
+// the records from Redis, or from the disk copy if redis is nil, and changes none. It also warns of tenants
+// that only the disk copy has.
 func StoredWarnings(ctx context.Context, cfg *config.Config, redis records.Redis) ([]config.Fault, error) {
 	c := New(Options{Enabled: true, Redis: redis, Log: slog.New(slog.DiscardHandler)})
 	defer c.cancel()
@@ -115,7 +116,13 @@ func StoredWarnings(ctx context.Context, cfg *config.Config, redis records.Redis
 		return nil, err
 	}
 	conflicts, err := s.conflicts(ctx, cfg)
-	return append(c.unserved(ctx, cfg, slices.Collect(maps.Values(s.entries))), conflictFaults(conflicts)...), err
+	warnings := append(c.unserved(ctx, cfg, slices.Collect(maps.Values(s.entries))), conflictFaults(conflicts)...)
+	if redis != nil {
+		if absence := s.absenceWarning(); absence != "" {
+			warnings = append(warnings, config.Fault{Path: "redis", Message: absence})
+		}
+	}
+	return warnings, err
 }
 
 // conflictFaults lists an overlap of two tenants once, although each of them has a conflict.

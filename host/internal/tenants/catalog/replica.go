@@ -69,6 +69,7 @@ func (r *replica) sync(ctx context.Context) error {
 		}
 		if first && r == r.redis && len(r.missing) > 0 {
 			r.store.log.Info("writing tenant records that Redis lacks", "records", len(r.missing))
+			r.logAbsence()
 		}
 		if err := r.push(ctx); !errors.Is(err, records.ErrConflict) {
 			return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/records"
+	"github.com/cocache/cocache/runtime/notice"
 )
 
 const (
@@ -52,6 +53,8 @@ type store struct {
 	owners      *owners                    // nil until a change or a report needs it
 	storedBytes int64
 	keyProven   bool // the authoritative replica has had a record that this instance can read
+
+	absenceNotice notice.Notice
 
 	freshness  *records.Freshness
 	installs   atomic.Int64 // revisions since the last poll
