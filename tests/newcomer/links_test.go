@@ -15,6 +15,7 @@ import (
 var (
 	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	htmlAnchor  = regexp.MustCompile(`<a id="([^"]+)">`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 	comment     = regexp.MustCompile(`(?s)<!--.*?-->`)
 	word        = regexp.MustCompile(`\S*[\pL\pN]\S*`)
@@ -25,8 +26,12 @@ func prose(t *testing.T, path string) string {
 	return codeBlock.ReplaceAllString(servicetest.ReadFile(t, path), "")
 }
 
-// anchors returns the fragment identifiers that GitHub gives a page's headings.
+// anchors returns the fragment identifiers that GitHub gives a page's headings, and those that the page keeps
+// for sections that have moved.
 func anchors(t *testing.T, path string) (ids []string) {
+	for _, m := range htmlAnchor.FindAllStringSubmatch(prose(t, path), -1) {
+		ids = append(ids, m[1])
+	}
 	for _, m := range heading.FindAllStringSubmatch(prose(t, path), -1) {
 		ids = append(ids, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
 	}
@@ -112,9 +117,7 @@ var longPages = []string{
 	"loaders-process.md",
 	"monitoring.md",
 	"node-modules.md",
-	"redis.md",
 	"regions.md",
-	"resources.md",
 	"resp.md",
 	"tenants.md",
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestTheManualListsTheDefaultBudgets(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/resources.md")
+	page, err := os.ReadFile("../../../../docs/reference/memory.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,7 +21,7 @@ func TestTheManualListsTheDefaultBudgets(t *testing.T) {
 			strings.NewReplacer("MiB", " MiB", "GiB", " GiB").Replace(units.SizeText(container*mebibyte)),
 			s.localLimit(false)/mebibyte, s.localLimit(true)/mebibyte, LoaderBudget()/mebibyte, s.BufferBytes/mebibyte)
 		if !strings.Contains(string(page), row) {
-			t.Errorf("resources.md lacks the row %s", row)
+			t.Errorf("memory.md lacks the row %s", row)
 		}
 	}
 }
