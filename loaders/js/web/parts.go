@@ -37,6 +37,7 @@ func parts() []part { return append(standardParts(), nodeParts()...) }
 func standardParts() []part {
 	return []part{
 		{name: "webidl"},
+		{name: "nameindex"},
 		{name: "exception", globals: []string{"DOMException"}},
 		{name: "base64", globals: []string{"atob", "btoa"}, natives: base64Natives},
 		{name: "scope", globals: []string{"self", "Navigator", "navigator", "queueMicrotask", "reportError"}, natives: scopeNatives},

@@ -18,7 +18,8 @@ class TextEncoder {
    */
   encodeInto(text, target) {
     if (!(target instanceof Uint8Array)) throw new TypeError("TextEncoder.encodeInto: the destination must be a Uint8Array");
-    const [read, written] = native.encodeInto(`${text}`, target);
+    // No more code units can fit than there are bytes, so a loop over a long text converts each only a few times.
+    const [read, written] = native.encodeInto((typeof text === "string" ? text : `${text}`).slice(0, target.length), target);
     return { read, written };
   }
 

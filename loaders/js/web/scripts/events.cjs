@@ -4,7 +4,7 @@ const { defineConstants, dictionary, requireArguments } = require("./webidl.cjs"
 
 /**
  * @typedef {((event: Event) => void) | {handleEvent(event: Event): void}} Callback
- * @typedef {{callback: Callback, capture: boolean, once: boolean, passive: boolean, removed: boolean, signal?: AbortSignal}} Listener
+ * @typedef {{type: string, callback: Callback, capture: boolean, once: boolean, passive: boolean, removed: boolean, signal?: AbortSignal}} Listener
  * @typedef {{target?: EventTarget, dispatching?: boolean, passive?: boolean, stopped?: boolean, stoppedImmediately?: boolean, trusted?: boolean}} Dispatch
  */
 
@@ -90,8 +90,10 @@ function listenerOptions(options) {
 class EventTarget {
   static { fire = (target, event) => { target.#dispatch(event, true); }; }
 
-  /** @type {Map<string, Listener[]>} */
+  /** @type {Map<string, Set<Listener>>} by type, in the order of their addition */
   #listeners = new Map();
+  /** @type {Map<Callback | null, Listener[]>} */
+  #byCallback = new Map();
 
   /**
    * @param {string} type
@@ -103,12 +105,11 @@ class EventTarget {
     if (signal !== undefined && typeof signal?.addEventListener !== "function") throw new TypeError("addEventListener: signal must be an AbortSignal");
     if (callback == null || signal?.aborted) return;
     if (Object(callback) !== callback) throw new TypeError("addEventListener: the listener must be a function or an object");
-    const listeners = this.#listeners.get(`${type}`) ?? [];
-    if (listeners.some((l) => l.callback === callback && l.capture === Boolean(capture))) return;
-    const listener = { callback, capture: Boolean(capture), once: Boolean(once), passive: Boolean(passive), removed: false, signal };
-    listeners.push(listener);
-    this.#listeners.set(`${type}`, listeners);
-    signal?.addEventListener("abort", () => this.#remove(`${type}`, listener));
+    const listener = { type: `${type}`, callback, capture: Boolean(capture), once: Boolean(once), passive: Boolean(passive), removed: false, signal };
+    if (this.#find(listener.type, callback, listener.capture)) return;
+    this.#listeners.set(listener.type, (this.#listeners.get(listener.type) ?? new Set()).add(listener));
+    this.#byCallback.set(callback, this.#byCallback.get(callback)?.concat(listener) ?? [listener]);
+    signal?.addEventListener("abort", () => this.#remove(listener));
   }
 
   /**
@@ -118,19 +119,21 @@ class EventTarget {
    */
   removeEventListener(type, callback, options) {
     const capture = Boolean(listenerOptions(options).capture);
-    const listener = this.#listeners.get(`${type}`)?.find((l) => l.callback === callback && l.capture === capture);
-    if (listener) this.#remove(`${type}`, listener);
+    const listener = this.#find(`${type}`, callback, capture);
+    if (listener) this.#remove(listener);
   }
 
-  /**
-   * @param {string} type
-   * @param {Listener} listener
-   */
-  #remove(type, listener) {
+  /** @param {string} type @param {Callback | null} callback @param {boolean} capture */
+  #find(type, callback, capture) { return this.#byCallback.get(callback)?.find((l) => l.type === type && l.capture === capture); }
+
+  /** @param {Listener} listener */
+  #remove(listener) {
     if (listener.removed) return;
     listener.removed = true;
-    const listeners = this.#listeners.get(type);
-    listeners?.splice(listeners.indexOf(listener), 1);
+    this.#listeners.get(listener.type)?.delete(listener);
+    const others = this.#byCallback.get(listener.callback)?.filter((l) => l !== listener);
+    if (others?.length) this.#byCallback.set(listener.callback, others);
+    else this.#byCallback.delete(listener.callback);
   }
 
   /** @param {Event} event */
@@ -150,10 +153,10 @@ class EventTarget {
     dispatch.target = this;
     dispatch.dispatching = true;
     dispatch.trusted = trusted;
-    for (const listener of dispatch.stopped ? [] : this.#listeners.get(event.type)?.slice() ?? []) {
+    for (const listener of dispatch.stopped ? [] : [...this.#listeners.get(event.type) ?? []]) {
       if (dispatch.stoppedImmediately) break;
       if (listener.removed || listener.signal?.aborted) continue;
-      if (listener.once) this.#remove(event.type, listener);
+      if (listener.once) this.#remove(listener);
       dispatch.passive = listener.passive;
       try {
         if (typeof listener.callback === "function") listener.callback.call(this, event);

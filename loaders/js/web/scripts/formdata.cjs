@@ -8,6 +8,7 @@
 const native = require("native");
 const { Blob, File, contents } = require("./blob.cjs");
 const { decodeWithBOM, wellFormed } = require("./bytes.cjs");
+const { named } = require("./nameindex.cjs");
 
 /** @typedef {[string, string | InstanceType<typeof File>]} Entry */
 
@@ -39,20 +40,20 @@ class FormData {
 
   /** @param {unknown[]} args */
   set(...args) {
-    const entry = toEntry(args);
-    const first = this.#entries.findIndex(([name]) => name === entry[0]);
-    this.#entries = this.#entries.filter(([name]) => name !== entry[0]);
-    this.#entries.splice(first < 0 ? this.#entries.length : first, 0, entry);
+    const [name, value] = toEntry(args), same = named(this.#entries, name);
+    if (same.length === 0) this.#entries.push([name, value]);
+    else same[0][1] = value;
+    if (same.length > 1) this.#entries = this.#entries.filter((entry) => entry === same[0] || entry[0] !== name);
   }
 
   /** @param {string} name */
   delete(name) { this.#entries = this.#entries.filter((entry) => entry[0] !== `${name}`); }
   /** @param {string} name */
-  get(name) { return this.#entries.find((entry) => entry[0] === `${name}`)?.[1] ?? null; }
+  get(name) { return named(this.#entries, `${name}`)[0]?.[1] ?? null; }
   /** @param {string} name */
-  getAll(name) { return this.#entries.filter((entry) => entry[0] === `${name}`).map((entry) => entry[1]); }
+  getAll(name) { return named(this.#entries, `${name}`).map((entry) => entry[1]); }
   /** @param {string} name */
-  has(name) { return this.#entries.some((entry) => entry[0] === `${name}`); }
+  has(name) { return named(this.#entries, `${name}`).length > 0; }
 
   /**
    * @param {(value: Entry[1], name: string, form: FormData) => void} callback

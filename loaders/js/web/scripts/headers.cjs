@@ -33,7 +33,8 @@ function writableFields(headers) {
 /** @type {(fields: Fields, name: string, value: string) => void} */
 function append(fields, name, value) {
   const key = keyOf(name), text = native.normalizeValue(`${value}`, key);
-  fields[key] = [...fields[key] ?? [], text];
+  if (key in fields) fields[key].push(text);
+  else fields[key] = [text];
 }
 
 /** @param {Headers} headers */

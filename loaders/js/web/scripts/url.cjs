@@ -27,6 +27,9 @@ const recordOf = (object) => new Map(Object.entries(object).map(([name, value]) 
 /** @param {string} query */
 const parseQuery = (query) => native.parseForm(query[0] === "?" ? query.slice(1) : query);
 
+/** @type {(pairs: Pair[], name: string) => readonly Pair[]} A short query does not install the index. */
+const named = (pairs, name) => pairs.length < 32 ? pairs.filter((pair) => pair[0] === name) : require("./nameindex.cjs").named(pairs, name);
+
 /** @type {(params: URLSearchParams, query: string) => void} */
 let resetParams;
 /**
@@ -82,29 +85,28 @@ class URLSearchParams {
   }
 
   /** @param {unknown} name */
-  get(name) { return this.#pairs.find(matcher(name))?.[1] ?? null; }
+  get(name) { return named(this.#pairs, text(name))[0]?.[1] ?? null; }
 
   /** @param {unknown} name */
-  getAll(name) { return this.#pairs.filter(matcher(name)).map((pair) => pair[1]); }
+  getAll(name) { return named(this.#pairs, text(name)).map((pair) => pair[1]); }
 
   /** @param {unknown} name @param {unknown} [value] */
-  has(name, value) { return this.#pairs.some(matcher(name, value)); }
+  has(name, value) {
+    const key = text(name);
+    return named(this.#pairs, key).some(matcher(key, value));
+  }
 
   /** @param {unknown} name @param {unknown} value */
   set(name, value) {
-    const matches = matcher(name);
-    const first = this.#pairs.find(matches);
-    if (first) {
-      first[1] = text(value);
-      this.#pairs = this.#pairs.filter((pair) => pair === first || !matches(pair));
-    } else {
-      this.#pairs.push([text(name), text(value)]);
-    }
+    const key = text(name), newValue = text(value), same = named(this.#pairs, key);
+    if (same.length === 0) this.#pairs.push([key, newValue]);
+    else same[0][1] = newValue;
+    if (same.length > 1) this.#pairs = this.#pairs.filter((pair) => pair === same[0] || pair[0] !== key);
     this.#changed = true;
   }
 
   sort() {
-    this.#pairs.sort((a, b) => (a[0] < b[0] ? -1 : Number(a[0] > b[0])));
+    this.#pairs = this.#pairs.slice().sort((a, b) => (a[0] < b[0] ? -1 : Number(a[0] > b[0])));
     this.#changed = true;
   }
 

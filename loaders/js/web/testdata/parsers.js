@@ -111,6 +111,8 @@ const document = () => damage(json(), jsonPieces);
 const wellFormed = (text) => text.toWellFormed().replace(/(\\ud83d\\ude00|\\\\)|\\ud[89a-f]/gi, (_, kept) => kept ?? "?");
 
 // Each group has a function that makes arguments, and the function to compare.
+const listMethods = words("get get get getAll getAll getAll has has set set set append append delete sort");
+
 const groups = {
   "Date.parse": [() => [date()], (text) => Date.parse(text)],
   "Date.parse of fields in any order": [() => [dateSoup()], (text) => Date.parse(text)],
@@ -150,6 +152,13 @@ const groups = {
     (text, names) => JSON.stringify(JSON.parse(text), names, 1)],
   "replacer function": [() => [json(), below(5)], (text, mode) => JSON.stringify(JSON.parse(text), (key, value) =>
     typeof value === "object" ? value : [undefined, key, Object(value), new Date(0), NaN][mode], 2)],
+  // Long lists get an index by name.
+  "long queries and forms": [() => [repeat(45, () => below(30)), repeat(40, () => [pick(listMethods), below(35)])], (names, steps) =>
+    [new URLSearchParams(), new FormData()].map((list) => {
+      names.forEach((name, i) => list.append(name, i));
+      const results = steps.map(([method, name], i) => list[method]?.(...(method === "set" || method === "append" ? [name, i] : [name])));
+      return `${results.join(";")} ${[...list].join(";")}`;
+    }).join()],
 };
 
 // Describes a call's result in ASCII, without the functions under test where it can.
