@@ -69,7 +69,7 @@ func (r *Realm) rewriteCode(before string, code goja.Value, after string) goja.V
 	}
 	// The parser reads UTF-8, so the engine also turns lone surrogates into escapes.
 	if strings.ContainsRune(source, '\ufffd') {
-		source = escapeLoneSurrogates(r.newSubject(text, true).chars)
+		source = escapeLoneSurrogates(newSubject(text, true).chars)
 	}
 	return r.rt.ToValue(surrogates.RewriteCode(before, source, after))
 }

@@ -28,6 +28,8 @@ type comparison struct {
 
 func TestParsersMatchNode(t *testing.T) { compareWithNode(t, "testdata/parsers.js") }
 
+func TestLongMatchesMatchNode(t *testing.T) { compareWithNode(t, "testdata/matches.js") }
+
 // compareWithNode runs a script that prints comparisons, and repeats their calls in goja.
 func compareWithNode(t *testing.T, script string) {
 	if _, err := os.Stat(script); err != nil { // also tells the test cache about the file

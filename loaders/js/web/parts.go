@@ -90,6 +90,10 @@ func standardParts() []part {
 		{name: "constructor"},
 		{name: "patterns", globals: []string{"RegExp"}, natives: patternNatives, triggers: []string{"RegExp", ".source", ".compile"}, detect: mayRewriteLiterals},
 		{name: "stringpatterns", natives: stringPatternNatives, triggers: []string{"match", "search"}},
+		// These wrap the engine's own methods, so they precede regexp and lastmatch. With those or a subclass, all methods call exec.
+		{name: "exec", natives: execNatives, triggers: []string{"matchAll"}, detect: repeats(".exec", "RegExp")},
+		{name: "test", natives: testNatives, detect: repeats(".test")},
+		{name: "match", natives: matchNatives, detect: repeats(".match(", ".search(")},
 		{name: "eval", globals: []string{"Function"}, natives: evalNatives, detect: mayCompileCode},
 		{name: "regexp", natives: regexpNatives, triggers: []string{"hasIndices", "unicodeSets"}, detect: mayUseNewFlags},
 		{name: "unicodesets"},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dlclark/regexp2/v2"
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -47,6 +48,10 @@ type Realm struct {
 	created time.Time
 
 	exports, prototypes map[string]*goja.Object // by part
+
+	subjects subjectCache
+	streak   streak
+	probes   map[*regexp2.Regexp]*regexp2.Regexp // by sticky pattern
 }
 
 // require returns the exports of a part, installing it if necessary.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/dlclark/regexp2/v2"
@@ -33,69 +32,44 @@ func mayUseNewFlags(script string) bool {
 }
 
 func regexpNatives(r *Realm) members {
-	return members{"groupLocator": r.groupLocator, "keepFastPaths": r.keepFastPaths}
+	return members{"groupLocator": r.groupLocator, "keepFastPaths": r.keepFastPathsOf}
+}
+
+// engineOptions returns the options with which goja compiles a pattern that has these flags.
+func engineOptions(hasFlag func(rune) bool) regexp2.RegexOptions {
+	options := regexp2.ECMAScript
+	for flag, option := range map[rune]regexp2.RegexOptions{'i': regexp2.IgnoreCase, 'm': regexp2.Multiline, 's': regexp2.Singleline, 'u': regexp2.Unicode} {
+		if hasFlag(flag) {
+			options |= option
+		}
+	}
+	return options
 }
 
 // groupLocator returns a function that repeats a match at a known index and reports
 // where its groups are. goja does not expose those positions, so the pattern is
 // compiled a second time with the same engine and options.
 func (r *Realm) groupLocator(c goja.FunctionCall) goja.Value {
-	options := regexp2.ECMAScript
-	byFlag := map[rune]regexp2.RegexOptions{'i': regexp2.IgnoreCase, 'm': regexp2.Multiline, 's': regexp2.Singleline, 'u': regexp2.Unicode}
-	for _, flag := range c.Argument(1).String() {
-		options |= byFlag[flag]
-	}
+	options := engineOptions(func(flag rune) bool { return strings.ContainsRune(c.Argument(1).String(), flag) })
 	unicode := options&regexp2.Unicode != 0
 	pattern, err := regexp2.Compile(r.rewritePattern(c.Argument(0), c.Argument(1)).String(), options)
 	if err != nil {
 		panic(r.newError("SyntaxError", "%v", err))
 	}
-	var input subject // kept because a global search passes the same string for each match
 	return r.rt.ToValue(func(c goja.FunctionCall) goja.Value {
-		if input.text == nil || !input.text.SameAs(c.Argument(0)) {
-			input = r.newSubject(c.Argument(0), unicode)
-		}
-		start, _ := slices.BinarySearch(input.offsets, int(c.Argument(1).ToInteger()))
-		match, err := pattern.FindRunesMatchStartingAt(input.chars, min(start, len(input.chars)))
+		input := r.subjects.windowOf(r.stringOf(c.Argument(0)), unicode)
+		match, err := pattern.FindRunesMatchStartingAt(input.runes(), input.toChar(int(c.Argument(1).ToInteger())))
 		if err != nil || match == nil {
 			panic(r.newError("Error", "cannot compute match indices for this regular expression"))
 		}
 		var groups []any
 		for _, g := range match.Groups() {
 			groups = append(groups, r.newObject(members{
-				"name": g.Name, "start": input.offsets[g.RuneIndex], "end": input.offsets[g.RuneIndex+g.RuneLength],
+				"name": g.Name, "start": input.toUnit(g.RuneIndex), "end": input.toUnit(g.RuneIndex + g.RuneLength),
 			}))
 		}
 		return r.rt.NewArray(groups...)
 	})
-}
-
-// subject is a string as the regular expression engine sees it.
-type subject struct {
-	text    goja.String
-	chars   []rune // code points in Unicode mode, otherwise UTF-16 code units
-	offsets []int  // the UTF-16 index of each character, and of the end
-}
-
-func (r *Realm) newSubject(v goja.Value, unicode bool) subject {
-	text, ok := v.(goja.String)
-	if !ok {
-		panic(r.rt.NewTypeError("the argument must be a string"))
-	}
-	s, length := subject{text: text}, text.Length()
-	for i := 0; i < length; i++ {
-		char := rune(text.CharAt(i))
-		s.offsets = append(s.offsets, i)
-		if unicode && i+1 < length {
-			if pair := utf16.DecodeRune(char, rune(text.CharAt(i+1))); pair != utf8.RuneError {
-				char = pair
-				i++
-			}
-		}
-		s.chars = append(s.chars, char)
-	}
-	s.offsets = append(s.offsets, length)
-	return s
 }
 
 // lastMatchMember matches what follows RegExp in a read of RegExp.$1 or one of its relatives.
@@ -141,19 +115,21 @@ func occurrences(script, name string) iter.Seq2[string, string] {
 // keepFastPaths calls a function that patches RegExp.prototype. When exec or a flag's getter is replaced, the engine
 // swaps the object's implementation and stops using its fast paths. Then split, match and replace take quadratic time
 // on text that is not ASCII. Both implementations share their properties, so restoring the first keeps the patch.
-func (r *Realm) keepFastPaths(patch goja.Value) {
+func (r *Realm) keepFastPaths(patch func()) {
 	prototype := r.builtinPrototype("RegExp")
 	unpatched := *prototype
-	r.call(patch)
+	patch()
 	*prototype = unpatched
 }
+
+func (r *Realm) keepFastPathsOf(patch goja.Value) { r.keepFastPaths(func() { r.call(patch) }) }
 
 // patchedMethods are the functions of lastmatch.cjs and regexp.cjs that stand between a caller and the engine.
 var patchedMethods = []string{"exec", "test", "split", "tracked"}
 
 func lastMatchNatives(r *Realm) members {
 	return members{
-		"keepFastPaths": r.keepFastPaths,
+		"keepFastPaths": r.keepFastPathsOf,
 		// Without new flags, the copy shares the compiled pattern.
 		"copy": func(c goja.FunctionCall) goja.Value {
 			if !isRegExp(c.Argument(0)) {

@@ -49,7 +49,7 @@ function track(key) {
   const original = Reflect.get(prototype, key);
   /** @type {Method} */
   function tracked(text, argument) {
-    const input = `${text}`;
+    const input = typeof text === "string" ? text : `${text}`; // a template copies the text
     let regexp = native.calledByPlatform() ? undefined : native.copy(this);
     if (regexp?.sticky && key === Symbol.split) regexp = native.copy(regexp, regexp.flags.replace("y", ""));
     if (regexp) {

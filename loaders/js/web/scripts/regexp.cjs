@@ -65,7 +65,7 @@ function patchPrototype() {
 
     /** @param {unknown} value */
     exec(value) {
-      const input = `${value}`;
+      const input = typeof value === "string" ? value : `${value}`; // a template copies the text
       // Without a u in the flags, the engine's loops advance into surrogate pairs.
       if (hasFlag(this, "v") && hasFlag(this, "g") && (input.codePointAt(this.lastIndex - 1) ?? 0) > 0xffff) this.lastIndex++;
       const match = original.exec.call(this, input), locate = extended.get(this)?.locate;
