@@ -27,13 +27,13 @@ var (
 	rowLine  = regexp.MustCompile(`^\| ([A-Z]\d+) \| (.+) \| (.+) \|$`)
 	testName = regexp.MustCompile("`(Test\\w+)`")
 	script   = regexp.MustCompile("`([\\w-]+\\.txtar)`")
-	sentence = regexp.MustCompile(`(\w+\.md): "([^"]+)"`)
+	section  = regexp.MustCompile(`\]\([\w./-]+\.md#[\w-]+\)`)
 	scenario = regexp.MustCompile(`^\| (.+\.) \| (.+) \|$`)
 )
 
 // TestEveryPromiseIsChecked: CLAIMS.md has every id once, and what it names
 // exists: a claim of this package's tables, a test, or a script of tests/script. A row
-// that only quotes the documentation must say that it is not checked.
+// that only links to the manual must say that it is not checked.
 func TestEveryPromiseIsChecked(t *testing.T) {
 	rows, tests, claimed := readRows(t), testNames(t), claimedIDs()
 	how := map[string]map[string]int{} // by group and way
@@ -112,15 +112,9 @@ func judge(r row, tests, claimed map[string]bool) (ways map[string]bool, fault s
 			return ways, "there is no script " + m[1]
 		}
 	}
-	quotations := sentence.FindAllStringSubmatch(r.checked, -1)
-	for _, m := range quotations {
-		if !contains(m[1], m[2]) {
-			return ways, fmt.Sprintf("%s does not say %q", m[1], m[2])
-		}
-	}
 	switch unchecked := strings.HasPrefix(r.checked, "not checked; "); {
-	case unchecked && (len(ways) > 0 || len(quotations) == 0):
-		return ways, "a row that is not checked must only quote the documentation"
+	case unchecked && (len(ways) > 0 || !section.MatchString(r.checked)):
+		return ways, "a row that is not checked must only link to a section of the manual"
 	case unchecked:
 		ways["unchecked"] = true
 	case len(ways) == 0:
@@ -129,14 +123,14 @@ func judge(r row, tests, claimed map[string]bool) (ways map[string]bool, fault s
 	return ways, ""
 }
 
-func TestQuotationIsNoCheck(t *testing.T) {
-	const quotation = `README.md: "cocache"`
+func TestLinkIsNoCheck(t *testing.T) {
+	const link = "[Joins](../../docs/reference/namespace-types.md#joins)"
 	for checked, valid := range map[string]bool{
-		quotation:                            false,
-		"not checked; " + quotation:          true,
-		"`TestX`; " + quotation:              true,
-		"not checked; `TestX`; " + quotation: false,
-		"not checked; no reason":             false,
+		link:                            false,
+		"not checked; " + link:          true,
+		"`TestX`; " + link:              true,
+		"not checked; `TestX`; " + link: false,
+		"not checked; no reason":        false,
 	} {
 		if _, fault := judge(row{checked: checked}, map[string]bool{"TestX": true}, nil); (fault == "") != valid {
 			t.Errorf("%s: fault %q, want valid = %t", checked, fault, valid)
@@ -210,16 +204,4 @@ func testNames(t *testing.T) map[string]bool {
 		t.Fatal(err)
 	}
 	return names
-}
-
-// contains reports whether one of our documents of that name says the sentence,
-// however its lines are broken.
-func contains(document, text string) bool {
-	for _, dir := range []string{"../..", "../../docs", "../../docs/guides", "../../docs/reference", "../../docs/internals"} {
-		content, err := os.ReadFile(filepath.Join(dir, document))
-		if err == nil && strings.Contains(strings.Join(strings.Fields(string(content)), " "), text) {
-			return true
-		}
-	}
-	return false
 }

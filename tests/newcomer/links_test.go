@@ -110,7 +110,6 @@ func TestGuidesStayShort(t *testing.T) {
 
 // longPages are the pages of the reference that may still have 5,000 words, and no example. Add none.
 var longPages = []string{
-	"consistency.md",
 	"diagnosis.md",
 	"http.md",
 	"loaders-js.md",
