@@ -173,7 +173,7 @@ sections:
         status: [503]
         meaning: >-
           Redis refused the write or did not confirm it. With `outcomeUnknown`, the write may have been applied, and
-          [a retry needs care](http.md).
+          [a retry needs care](http.md#conditional-writes).
       namespace-unavailable:
         status: [503]
         meaning: A tenant's namespace cannot be opened.

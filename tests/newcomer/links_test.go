@@ -111,13 +111,11 @@ func TestGuidesStayShort(t *testing.T) {
 // longPages are the pages of the reference that may still have 5,000 words, and no example. Add none.
 var longPages = []string{
 	"diagnosis.md",
-	"http.md",
 	"loaders-js.md",
 	"loaders-process.md",
 	"monitoring.md",
 	"node-modules.md",
 	"regions.md",
-	"resp.md",
 	"tenants.md",
 }
 
