@@ -112,10 +112,7 @@ func TestGuidesStayShort(t *testing.T) {
 var longPages = []string{
 	"diagnosis.md",
 	"loaders-js.md",
-	"loaders-process.md",
 	"monitoring.md",
-	"node-modules.md",
-	"regions.md",
 	"tenants.md",
 }
 

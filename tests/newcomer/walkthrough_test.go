@@ -95,6 +95,11 @@ func prepare(t *testing.T, dir string, example *exampleProject, needs []string) 
 			setup += "redis-server --bind 127.0.0.1 --port 6379 --save '' # in its own terminal\n"
 		case "postgres":
 			env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
+		case "go.sum":
+			// With the repository's checksums and modules, a build contacts no server.
+			prereq.Linux(t)
+			servicetest.WriteFile(t, dir, "go.sum", servicetest.ReadFile(t, example.source+"/go.sum"))
+			env = append(env, "GOPROXY=off")
 		case "cosign":
 			prereq.Program(t, "cosign", "install tests/newcomer/environment.yaml with micromamba")
 			// Requests to loopback bypass the proxy. Any other, such as one to Sigstore, fails the test.
