@@ -22,8 +22,8 @@ const snapshotInterval = 500 * time.Millisecond
 type queueSnapshot struct {
 	mu     sync.Mutex // held to write the file
 	latest *spooled   // guarded by mu; may be nil
-	// isFinal is guarded by mu. After the namespace has closed, an invalidation also leaves the queue when it has
-	// failed its last attempt, so the queue no longer tells what the file must hold.
+	// isFinal is guarded by mu. After the namespace has closed, only its final file is removed upon delivery.
+	// A later snapshot would stay on disk, and the next start would repeat it.
 	isFinal bool
 }
 

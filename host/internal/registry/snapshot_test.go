@@ -98,13 +98,14 @@ func TestClosingReplacesTheSnapshot(t *testing.T) {
 		in.beginShutdown()
 		f.wantFiles(1)
 		in.queue("items", byOtherKey)
-		closed := in.find("items")
-		in.stop()
-		closed.saveQueue() // a snapshot that has waited for the lock finds the queue empty after its last attempt
+		defer in.stop()
+		closed := background(func() { _ = in.Close() })
+		time.Sleep(delivered) // snapshots are due while Close waits for Redis
 		f.wantFiles(1)
-		defer f.start(keep).stop()
+		f.wantAfterKill(2)
+		f.redis.Refuse("")
+		<-closed
 		f.wantDelivery("items")
-		f.wantOld("items", otherKey, false)
 	})
 }
 
