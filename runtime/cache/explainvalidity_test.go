@@ -72,7 +72,7 @@ func TestExplainPredictsReads(t *testing.T) {
 				return e.Validity.Obsolete == "" && e.Validity.Has(explain.TagExpired) && e.L1.ExpiredFor == time.Second
 			}},
 		"a tag was expired, without a grace period": {unstagedWithTags, func(s *explainScene) { s.b.ExpireTags(ctx, []string{"t"}) },
-			explain.Obsolete, "loader", "has changed", func(e explain.Explanation) bool { return e.Validity.Has(explain.TagExpired) }},
+			explain.Obsolete, "loader", "has no grace period", func(e explain.Explanation) bool { return e.Validity.Has(explain.TagExpired) }},
 		"the tag of an expired value was invalidated": {func(o *cache.Options) { unstagedWithTags(o); ifError(o) },
 			func(s *explainScene) { s.expire(); s.b.InvalidateTags(ctx, []string{"t"}) }, explain.Obsolete, "loader", "has changed", nil},
 		"the tag of a stale copy was invalidated": {func(o *cache.Options) { unstagedWithTags(o); o.Policy.StaleTTL = time.Minute },

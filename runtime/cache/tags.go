@@ -3,6 +3,7 @@ package cache
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cocache/cocache/internal/invalidation"
@@ -164,6 +165,9 @@ func (c *Cache) changeTags(ctx context.Context, kind invalidation.Kind, tags []s
 		}
 		return errs
 	})
+	if slices.Contains(outcomes, Invalidation{Queued: true}) { // the queue has only invalidations
+		kind = invalidation.KindTag
+	}
 	c.reportInvalidated(ctx, kind, tags, outcomes)
 	c.commitAll(ctx, op, logged, outcomes)
 	return outcomes

@@ -72,6 +72,10 @@ func (s Seen) only() Next {
 }
 
 func (s Seen) load() Next {
+	isGone := s.L1.Kind == l1.Miss || s.L1.Kind == l1.Obsolete && s.Validity.Obsolete == ByWitness
+	if isGone && s.Validity.Has(TagExpired) && !s.Validity.Has(Changed) {
+		return pastExpiredTag
+	}
 	switch s.L1.Kind {
 	case l1.Held:
 		if s.Shows && s.L1.Entry.StaleUntil > s.L1.Now {

@@ -55,3 +55,5 @@ var pastObsolete = map[Cause]Next{
 	ByPrefix:     {"loader", "a prefix of the key was invalidated; a read takes the lease and calls the loader"},
 	ByUntracked:  {"loader", "an instance without tags: true wrote the entry; a read takes the lease and calls the loader"},
 }
+
+var pastExpiredTag = Next{"loader", "a tag of the entry was expired, and the entry has no grace period, or that has ended; a read waits for the loader"}
