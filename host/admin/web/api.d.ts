@@ -2,10 +2,10 @@
 
 declare namespace Api {
   type Counter = "reads" | "memoryHits" | "redisHits" | "staleReads" | "failedReads" | "degradedReads" | "loads" | "failedLoads"
-    | "writes" | "failedWrites" | "limited" | "evictions" | "passes" | "pendingInvalidations" | "openCircuits"
+    | "writes" | "failedWrites" | "limited" | "evictions" | "passes" | "pendingInvalidations" | "openCircuits" | "requests" | "failedRequests"
   interface Percentiles { p50: number, p90: number, p99: number }
   interface Traffic extends Partial<Record<Counter, number>> {
-    readsPerSecond: number, loadsPerSecond: number, writesPerSecond: number
+    readsPerSecond: number, loadsPerSecond: number, writesPerSecond: number, requestsPerSecond?: number
     responses?: Record<string, number>
     redisLatency?: Percentiles, loadLatency?: Percentiles, meanLoadSeconds?: number
   }
@@ -28,9 +28,10 @@ declare namespace Api {
     origins?: Origin[]
     instances?: { instance: string, traffic: Traffic, memoryBytes: number }[]
   }
+  interface TenantTraffic { name: string, traffic: Traffic, errors?: { code: string, subject?: string, count: number }[] }
   interface Fleet {
     instance: string, tenant?: string, scopes?: string[], localOnly?: boolean, reportsRefused?: boolean, unreported?: number, truncated?: boolean
-    instances?: Instance[], total: Traffic, namespaces: Namespace[]
+    instances?: Instance[], total: Traffic, namespaces: Namespace[], tenants?: TenantTraffic[]
   }
   interface Mark { namespace: string, version: number, time: string }
   interface Change { namespace: string, kind: string, name?: string, time: string }
@@ -100,12 +101,12 @@ declare namespace Api {
 
   interface Route { host?: string, path?: string, namespace: string, key?: string }
   interface RouteList { routes: Route[], omittedTenants?: number }
-  interface Usage { reads: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, storageBytes?: number }
+  interface Usage { reads: number, hits: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, storageBytes?: number }
   interface UsageReport extends Usage { since?: string, storageMeasured?: string, namespaces: Record<string, Usage> }
-  interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage, storedBytes?: number }
+  interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], suspended?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage, storedBytes?: number }
   interface TenantPage { tenants: TenantSummary[], total: number, next?: string }
   interface Tenant {
-    plan?: string, version?: number, updated?: string, updatedBy?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[]
+    plan?: string, version?: number, updated?: string, updatedBy?: string, suspended?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[]
     namespaces?: Record<string, unknown>, routes?: Route | Route[]
     tokens: { name: string, scopes: string[], namespaces?: string[], expires?: string }[]
     secrets: { name: string }[]

@@ -128,7 +128,7 @@ func TestOrigins(t *testing.T) {
 	servicetest.WriteFile(t, dir, "config.yaml", edit.Replace(originsConfig))
 	send(t, a.Admin, "POST /admin/v1/reload", "")
 	p.shows("#charts", "secret api changed at")
-	p.counts("#chart-reads line", 1)
+	p.counts("#chart-reads .mark", 1)
 	want := []string{"module definition ", "other/n plan basic", "script secret api", "team/n definition ", "team/n plan large", "team/n secret token"}
 	servicetest.Eventually(t, "the history has the changes", func() bool {
 		var got []string

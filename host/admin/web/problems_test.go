@@ -28,7 +28,7 @@ func ranked(ranks ...rank) json.RawMessage {
 // everyTile returns traffic that has all nine tiles.
 func everyTile() fleetstats.Traffic {
 	latency := &fleetstats.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}
-	return fleetstats.Traffic{LoadLatency: latency, RedisLatency: latency,
+	return fleetstats.Traffic{LoadLatency: latency, RedisLatency: latency, Requests: 900,
 		Counts: totals.Counts{Reads: 900, RedisHits: 500, Writes: 9, Loads: 400, Passes: 3, Responses: totals.Responses{Successful: 900}}}
 }
 
@@ -77,7 +77,7 @@ func showReport(t *testing.T, browser context.Context) {
 	s := newStub(t)
 	s.site.Type = "cache"
 	s.view.Namespaces = []fleetstats.Namespace{{Traffic: everyTile(),
-		Description: fleetstats.Description{Name: "site", LastError: &figures.Failure{At: time.Now(), Message: "no route"}}}}
+		Description: fleetstats.Description{Name: "site", LastError: &figures.Failure{At: time.Now().Add(-7 * time.Minute), Message: "no route"}}}}
 	const misses = `"misses": {"new": 1, "expired": 0, "invalidated": 0, "evicted": 0}`
 	s.report = json.RawMessage(`{"findings": [], ` + misses + `}`)
 	p := open(t, browser, s.URL+"/#/namespaces/site")

@@ -28,19 +28,19 @@ import (
 
 var updateScreenshot = flag.Bool("update-screenshot", false, "write docs/guides/admin-page.png")
 
-// TestScreenshot captures the overview of a real region with three instances, after a minute of
+// TestScreenshot captures the overview of a real region with three instances, after four minutes of
 // generated traffic. The region has tenants, a route, a peer, and an origin that sometimes fails.
 //
 //	go test ./host/admin/web -run Screenshot -update-screenshot
 func TestScreenshot(t *testing.T) {
 	prereq.OptIn(t, *updateScreenshot, "-update-screenshot")
 	instances := startDemo(t)
-	time.Sleep(70 * time.Second)
+	time.Sleep(4 * time.Minute)
 	p := open(t, browser(t), "http://"+instances[0].Admin)
 	p.size(1440, 900)
 	p.enter("#token", "operator")
 	p.counts("#instances tbody tr", len(instances))
-	p.shows("#charts", "Last hour")
+	p.shows("#charts", "Last 5 minutes")
 	p.size(1440, value[int64](p, `Math.ceil(document.querySelector("main").getBoundingClientRect().bottom) - 16`))
 	if err := os.WriteFile("../../../docs/guides/admin-page.png", small(t, p.picture()), 0o644); err != nil {
 		t.Fatal(err)

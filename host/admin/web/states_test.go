@@ -25,6 +25,7 @@ import (
 // stub serves the page with states that are hard to reach in a real fleet.
 type stub struct {
 	*httptest.Server
+	diagnosing sync.RWMutex // delays the ranking while it is locked
 
 	mu      sync.Mutex // guards what follows
 	status  admin.Status
@@ -51,6 +52,10 @@ func newStub(t *testing.T) *stub {
 		"diagnosis": &s.ranking, "namespaces/site/diagnosis": &s.report,
 		"namespaces/site": &s.site, "namespaces/site/loader": &s.loader, "memory": &s.memory} {
 		mux.HandleFunc("GET /admin/v1/"+path, func(w http.ResponseWriter, _ *http.Request) {
+			if path == "diagnosis" {
+				s.diagnosing.RLock()
+				defer s.diagnosing.RUnlock()
+			}
 			s.change(func() {
 				if s.away {
 					panic(http.ErrAbortHandler)
@@ -74,7 +79,7 @@ func TestStates(t *testing.T) {
 	t.Parallel()
 	browser := browser(t)
 	for name, test := range map[string]func(*testing.T, context.Context){
-		"figures": showFigures, "charts": showCharts, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
+		"figures": showFigures, "charts": showCharts, "periods": fitCharts, "slow diagnosis": awaitDiagnosis, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
 		"errors that apply": quoteErrors, "omitted routes": omitRoutes,
 		"ranking": followRanking, "service findings": mergeServiceFindings, "report": showReport, "tiles": fillRowsOfTiles,
 	} {
@@ -89,13 +94,14 @@ func showFigures(t *testing.T, browser context.Context) {
 	p.counts(".tile, #charts, #deployments, #namespaces, #regions", 0) // nothing empty is shown
 	s.change(func() {
 		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 100_000, MemoryHits: 90_000, RedisHits: 9_999, FailedReads: 1, Loads: 4, FailedLoads: 1},
-			ReadsPerSecond: 1666.7, LoadsPerSecond: 0.01, LoadLatency: &fleet.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}}
+			Requests: 100_000, FailedRequests: 1, ReadsPerSecond: 1666.7, LoadsPerSecond: 0.01, LoadLatency: &fleet.Percentiles{P50: 0.0004, P90: 0.0125, P99: 2.5}}
 	})
 	p.shows("#traffic", "Reads per second 1.67 k 0 writes", "Hit ratio 99.9% memory 90.0% · Redis 10.0%", "Failed requests 1 of 100 k",
 		"Loads per second <0.1 25.0% failed", "Load latency, p99 2.50 s p50 400 µs · p90 12.5 ms")
 	p.counts(".tile", 5)
 	s.change(func() { // 37 reads and 3 other requests have failed, and those have caused 9 invalidations
-		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 200, FailedReads: 37, Writes: 9, FailedWrites: 1, Passes: 203, Responses: totals.Responses{Successful: 163, ServerErrors: 40}}}
+		s.view.Total = fleet.Traffic{Counts: totals.Counts{Reads: 200, FailedReads: 37, Writes: 9, FailedWrites: 1, Passes: 203, Responses: totals.Responses{Successful: 163, ServerErrors: 40}},
+			Requests: 203, FailedRequests: 40}
 		s.view.Namespaces = []fleet.Namespace{{Description: fleet.Description{Name: "site"}, Traffic: s.view.Total}}
 		s.site = admin.NamespaceState{Type: "cache", NotCached: &[]admin.NotCached{{Reason: "private", Meaning: "It is private.", Remedy: "Make it public."}},
 			Figures: &figures.Figures{Passes: map[string]uint64{"private": 7}, Responses: map[string]uint64{"1xx": 0, "4xx": 2}, LimitedResponses: map[string]uint64{"limits.keys-per-second": 2}}}
@@ -105,11 +111,16 @@ func showFigures(t *testing.T, browser context.Context) {
 	p.visit("#/namespaces/site", "site")
 	p.shows("#not-cached", "7", "private", "It is private.", "Make it public.")
 	p.shows("#responses", "By status 4xx 2", "Over a limit limits.keys-per-second 2")
-	for engine, facts := range map[string]int{"js": 6, "http": 2, "sql": 1} {
+	for engine, facts := range map[string]int{"js": 7, "http": 2, "sql": 1} {
 		s.change(func() { s.site.Loader = &admin.LoaderHealth{Engine: engine} })
 		p.shows(".heading", engine+" loader")
 		p.counts("#loader dt", facts)
 	}
+	s.change(func() {
+		s.site.Loader = &admin.LoaderHealth{Engine: "wasm"}
+		s.loader.Restarts, s.loader.Crashes = 45, 42
+	})
+	p.shows("#loader", "Crashes 42 Other restarts 3")
 }
 
 func showCharts(t *testing.T, browser context.Context) {
@@ -128,14 +139,52 @@ func showCharts(t *testing.T, browser context.Context) {
 	}
 	p := open(t, browser, s.URL)
 	p.shows("#charts", "Reads per second 20 to 100", "Hit ratio 50.0% to 90.0%", "Failures per minute 0 to 30", markup+" version 7", "new version 7")
-	p.counts("#chart-failures line", 2)
-	p.counts(`#chart-failures line[x1="45"]`, 1)
-	p.counts(`#chart-failures .bar[height="100"]`, 15)
+	p.counts("#chart-failures .mark", 2)
+	p.counts("#chart-failures .mark:nth-child(46)", 1)
+	p.until(`document.querySelector("#chart-reads .mark").getBoundingClientRect().top >= document.querySelector("#chart-reads svg").getBoundingClientRect().bottom`)
+	p.shows("#chart-failures .scale", "40 20 0")
+	p.shows("#chart-hitRatio .scale", "100% 50% 0")
+	p.counts(`#chart-failures .bar[height="75"]`, 15)
 	p.isReadable()
 
 	s.change(func() { s.chart.Minutes[59].Failures, s.chart.Truncated, s.chart.Incomplete = 60, true, true })
 	p.counts(`#chart-failures .bar[height="50"]`, 14)
 	p.shows("#charts", "may be too low", "Redis is unreachable")
+}
+
+func fitCharts(t *testing.T, browser context.Context) {
+	s := newStub(t)
+	for i := 52; i < 60; i++ {
+		s.chart.Minutes[i] = fleet.Point{Reads: 6000, Hits: 5400}
+	}
+	for i := range 12 {
+		change := fleet.Change{Kind: fleet.PlanChanged, Name: "basic", Time: s.chart.Start.Add(53*time.Minute + 30*time.Second)}
+		s.chart.Changes = append(s.chart.Changes, fleet.ChangeMark{Namespace: fmt.Sprintf("team-%d/users", i), Change: change})
+	}
+	p := open(t, browser, s.URL)
+	p.shows("#charts", "Last 8 minutes", "team-0/users and 11 others: plan basic changed at")
+	p.counts("#chart-reads .bar", 9)
+	p.counts(".marks a", 1)
+	p.activate("5 min")
+	p.counts("#chart-reads .bar", 6)
+	p.counts(".mark, .marks", 0)
+	p.activate("60 min")
+	p.do(chromedp.Reload())
+	p.counts("#chart-reads .bar", 61)
+}
+
+func awaitDiagnosis(t *testing.T, browser context.Context) {
+	s := newStub(t)
+	s.view.Namespaces = []fleet.Namespace{{Traffic: fleet.Traffic{Counts: totals.Counts{FailedLoads: 9}},
+		Description: fleet.Description{Name: "site", LastError: &figures.Failure{At: time.Now(), Message: "no route"}}}}
+	s.diagnosing.Lock()
+	answer := sync.OnceFunc(s.diagnosing.Unlock)
+	defer answer()
+	p := open(t, browser, s.URL)
+	p.shows("#problems", "Loading…")
+	p.counts("#problems li", 0)
+	answer()
+	p.shows("#problems", "Recent site", "no route")
 }
 
 func showProblems(t *testing.T, browser context.Context) {
@@ -175,7 +224,8 @@ func quoteErrors(t *testing.T, browser context.Context) {
 	s.view.Namespaces = []fleet.Namespace{{Description: fleet.Description{Name: "site",
 		LastError: &figures.Failure{At: time.Now().Add(-7 * time.Minute), Message: "no route to the origin"}}}}
 	p := open(t, browser, s.URL)
-	p.shows("#problems", "Earlier", "no route to the origin")
+	p.shows("#problems", "No findings", "Loads failed earlier in 1 namespace")
+	p.counts("#problems li", 0)
 	s.change(func() { s.ranking = ranked(rank{"site", "error", "3 requests over a limit"}) })
 	p.shows("#problems", "3 requests over a limit")
 	p.counts("#problems code, #problems time", 0)
@@ -207,7 +257,7 @@ func listManyNamespaces(t *testing.T, browser context.Context) {
 	for i := range 1000 {
 		s.view.Namespaces = append(s.view.Namespaces, fleet.Namespace{Description: fleet.Description{Name: fmt.Sprintf("ns-%03d", i)}, Traffic: fleet.Traffic{ReadsPerSecond: float64(i)}})
 	}
-	s.view.Namespaces[7].Traffic.FailedReads = 1
+	s.view.Namespaces[7].Traffic.FailedRequests = 1
 	p := open(t, browser, s.URL+"/#/namespaces")
 	const first = "#namespaces tbody tr"
 	p.shows(first, "ns-999")

@@ -122,7 +122,8 @@ const responsesCard = ({ figures }) => figures?.responses &&
 const codeFacts = (loader) => [
   ["Workers", count(loader.instances)],
   ["Memory", bytes(loader.memoryBytes)],
-  ["Restarts", count(loader.restarts) + (loader.crashes ? `, ${count(loader.crashes)} after crashes` : "")],
+  ["Crashes", count(loader.crashes)],
+  ["Other restarts", count(loader.restarts - loader.crashes)],
   ["SHA-256", h("code", { title: loader.digest }, loader.digest?.slice(0, 12) ?? "none")],
 ]
 

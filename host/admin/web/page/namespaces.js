@@ -16,7 +16,7 @@ const MAX_IN_OVERVIEW = 6
 const columns = () => [
   { id: "name", title: "Namespace", value: (n) => n.name, cell: (n) => namespaceLink(n.name) },
   { id: "type", title: "Type", class: "tertiary", value: (n) => n.type, cell: (n) => muted(n.type, n.engine && ` · ${n.engine}`) },
-  ...Object.values(traffic),
+  ...Object.values(traffic).filter((column) => column !== traffic.requests),
   ...storedColumns(),
 ]
 

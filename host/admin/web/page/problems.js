@@ -12,6 +12,7 @@ import { ago, badge, card, loaded, muted, namespaceLink, note } from "./widgets.
 /**
  * @typedef {object} Finding
  * @property {import("./widgets.js").Tone} tone
+ * @property {string} [label] replaces the name of the tone
  * @property {Content} [subject]
  * @property {Content} summary
  * @property {string[]} [evidence]
@@ -36,16 +37,21 @@ const lastFailure = ({ lastError, lastErrorInstance }) =>
   muted("A load failed ", ago(lastError?.at), lastErrorInstance && ` on ${lastErrorInstance}`)
 
 /**
- * Returns one short item for each ranked namespace, and then for each other one with a load error.
+ * The last error is up to an hour old, so it describes the present only while loads fail.
+ * @param {Api.Namespace} namespace
+ */
+const failsNow = ({ traffic, lastError }) => Boolean(traffic.failedLoads || traffic.openCircuits) || secondsSince(lastError?.at) < 60
+
+/**
+ * Returns one short item for each ranked namespace, and then for each other one whose loads have failed in the last minute.
  * @param {Api.Ranking["namespaces"]} ranked
  * @param {Api.Namespace[]} namespaces
  * @returns {[Finding[], Finding[]]}
  */
 function namespaceFindings(ranked, namespaces) {
-  const failed = namespaces.filter(({ lastError }) => lastError)
+  const failed = namespaces.filter((n) => n.lastError && failsNow(n))
   const findings = ranked.map(({ namespace, finding }) => {
-    // The last error is up to an hour old, so it explains a finding only while loads fail.
-    const failing = failed.find(({ name, traffic }) => name === namespace && (traffic.failedLoads || traffic.openCircuits))
+    const failing = failed.find(({ name }) => name === namespace)
     const { tone, summary } = fromServer(finding)
     return { tone, summary, subject: namespaceLink(namespace), excerpt: failing?.lastError?.message }
   })
@@ -101,12 +107,12 @@ function serviceFindings({ status, fleet }, reported) {
 }
 
 /** @type {Record<string, string>} */
-const LABELS = { error: "Error", warning: "Warning", neutral: "Earlier" }
+const LABELS = { error: "Error", warning: "Warning", neutral: "Recent" }
 
 /** @param {Finding[]} findings */
 export const findingList = (findings) => findings.length > 0 && h("ul", { class: "findings" },
-  findings.map(({ tone, subject, summary, evidence, details, excerpt, origin, advice }) =>
-    h("li", {}, badge(tone, LABELS[tone]), h("div", {},
+  findings.map(({ tone, label = LABELS[tone], subject, summary, evidence, details, excerpt, origin, advice }) =>
+    h("li", {}, badge(tone, label), h("div", {},
       h("p", {}, subject && h("strong", {}, subject), summary),
       evidence?.map((line) => h("p", {}, muted(line))),
       details?.map((detail) => detail && h("code", {}, detail)),
@@ -131,13 +137,16 @@ const MAX_FINDINGS = 6
 export function problemsCard(context) {
   const resource = ranking()
   const [reported, own] = serviceFindings(context, resource.data?.findings ?? [])
-  const [ranked, earlier] = namespaceFindings(resource.data?.namespaces ?? [], context.fleet.namespaces)
-  const findings = errorsFirst(reported, ranked, ...own.map((finding) => [finding]), earlier)
+  const answered = resource.data ?? resource.error // until then, a failure would look harmless
+  const [ranked, unranked] = namespaceFindings(resource.data?.namespaces ?? [], answered ? context.fleet.namespaces : [])
+  const findings = errorsFirst(reported, ranked, ...own.map((finding) => [finding]), unranked)
+  const recovered = context.fleet.namespaces.filter((n) => n.lastError && !failsNow(n)).length
   const showsAll = context.query.has("problems")
   const shown = showsAll ? findings : findings.slice(0, MAX_FINDINGS)
   return card({ id: "problems", title: "Problems", aside: shown.length < findings.length && h("a", { href: "#/?problems" }, `Show all ${findings.length}`) },
     findingList(shown),
-    loaded(resource, ({ notes }) => (findings.length === 0 ? noFindings() : showsAll && notes?.map((text) => note(text)))))
+    loaded(resource, ({ notes }) => (findings.length === 0 ? noFindings() : showsAll && notes?.map((text) => note(text)))),
+    recovered > 0 && note("Loads failed earlier in ", h("a", { href: "#/namespaces?errors=1" }, plural(recovered, "namespace")), "."))
 }
 
 /** @param {Api.Namespace} namespace */
@@ -145,8 +154,8 @@ export function namespaceProblemsCard(namespace) {
   const { name, type, lastError } = namespace
   const resource = diagnosisOf(name)
   const findings = resource.data?.findings.map(fromServer) ?? []
-  if (lastError && !findings.some(({ evidence }) => evidence?.some((line) => line.includes(lastError.message)))) {
-    findings.push({ tone: "neutral", summary: lastFailure(namespace), details: [lastError.message] })
+  if (lastError && (resource.data ?? resource.error) && !findings.some(({ evidence }) => evidence?.some((line) => line.includes(lastError.message)))) {
+    findings.push({ tone: "neutral", label: failsNow(namespace) ? undefined : "Earlier", summary: lastFailure(namespace), details: [lastError.message] })
   }
   if (type === "join" && findings.length === 0) return undefined // its reads count in other namespaces
   return card({ id: "problems", title: "Problems", aside: resource.data?.headline }, findingList(findings),

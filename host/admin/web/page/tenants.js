@@ -8,6 +8,7 @@ import { UNKNOWN, bytes, count, duration, faultText, latency, plural, timestamp 
 import { largestTenantsCard } from "./memory.js"
 import { findingList } from "./problems.js"
 import { routesTable } from "./routes.js"
+import { tenantTrafficCard } from "./tenanttraffic.js"
 import { columns } from "./traffic.js"
 import { ago, badge, button, card, facts, heading, loaded, muted, namespaceLink, note, pager, table, tenantLink, tile } from "./widgets.js"
 
@@ -24,6 +25,7 @@ const cpu = (seconds) => (seconds !== undefined && seconds >= 60 ? duration(seco
 /** @type {import("./widgets.js").Column<{usage?: Api.Usage}>[]} */
 const usageColumns = [
   { title: "Reads", class: "number", cell: ({ usage }) => count(usage?.reads) },
+  { title: "Hits", class: "number tertiary", cell: ({ usage }) => count(usage?.hits) },
   { title: "Writes", class: "number tertiary", cell: ({ usage }) => count(usage?.writes) },
   { title: "Loads", class: "number secondary", cell: ({ usage }) => count(usage?.loads) },
   { title: "CPU time", class: "number secondary", cell: ({ usage }) => cpu(usage?.cpuSeconds) },
@@ -51,18 +53,20 @@ export function tenantsView(context) {
   const oninput = (/** @type {Event} */ event) => {
     const value = valueOf(event)
     clearTimeout(typing)
-    typing = setTimeout(() => location.hash.startsWith("#/tenants") && setQuery({ search: value, after: "" }), TYPING_PAUSE_MS)
+    typing = setTimeout(() => location.hash.startsWith("#/tenants") && setQuery({ search: value, after: "", page: "" }), TYPING_PAUSE_MS)
   }
   /** @type {import("./api.js").Resource<Api.TenantPage>} */
   const resource = get(`tenants?${new URLSearchParams({ search, after, limit: String(PAGE_SIZE), usage: "true" })}`, { live: false })
   const { total, next } = resource.data ?? {}
   if (next) previousOf.set(next, after)
   return [
-    heading("Tenants", "Usage on all instances since each tenant was created"),
-    h("div", { id: "tenants", class: "card" },
-      h("div", { class: "tools" }, h("input", { type: "search", value: search, placeholder: "Name or host  ( / )", "aria-label": "Search by name or host", spellcheck: "false", oninput })),
+    heading("Tenants", "Totals of all instances",
+      h("input", { type: "search", value: search, placeholder: "Name or host  ( / )", "aria-label": "Search by name or host", spellcheck: "false", oninput })),
+    tenantTrafficCard(context, (name) => name.includes(search.trim().toLowerCase()) || Boolean(resource.data?.tenants.some((t) => t.name === name))),
+    card({ id: "tenants", title: "All tenants", aside: "usage since each was created" },
       h("div", {}, managed(resource, ({ tenants }) => (tenants.length === 0 ? note(search ? "No tenant matches." : "There are no tenants.") : table("Tenants", [
-        { title: "Tenant", cell: (t) => [tenantLink(t.name), " ", t.deleting && badge("neutral", "being deleted"), t.errors && badge("error", "invalid"), t.overlaps && badge("warning", "overlap")] },
+        { title: "Tenant", cell: (t) => [tenantLink(t.name), " ", t.deleting && badge("neutral", "being deleted"), t.suspended && badge("warning", "suspended"),
+          t.errors && badge("error", "invalid"), t.overlaps && badge("warning", "overlap")] },
         { title: "Plan", cell: (t) => t.plan },
         { title: "Hosts", class: "tertiary", cell: ({ hosts = [] }) => [hosts[0] ?? muted(UNKNOWN), hosts.length > 1 && muted(` and ${hosts.length - 1} more`)] },
         { title: "Namespaces", class: "number secondary", cell: (t) => count(t.namespaces.length) },
@@ -97,6 +101,8 @@ export function tenantView({ fleet }, name) {
   const instances = tenant.rollout?.instances ?? []
   return [
     heading(name, `Plan ${tenant.plan}`),
+    tenant.suspended && h("section", { id: "suspended", class: "card" }, findingList([{ tone: "warning", label: "Suspended",
+      summary: `Its clients are refused since ${timestamp(tenant.suspended)}.`, details: [`cocache-run tenant resume ${name}`] }])),
     tenant.errors && h("section", { id: "problems", class: "card" },
       findingList([{ tone: "error", subject: "", summary: "The definition does not fit the plan", details: tenant.errors.map(faultText) }])),
     tenant.overlaps && h("section", { id: "overlaps", class: "card" },

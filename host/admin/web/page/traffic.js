@@ -8,19 +8,13 @@ import { muted, tile } from "./widgets.js"
 export const hitRatio = ({ memoryHits = 0, redisHits = 0, reads = 0 }) => (memoryHits + redisHits) / reads
 
 /** @param {Api.Traffic} t */
-export const serverErrors = ({ responses }) => responses?.["5xx"] ?? 0
-
-/** @param {Api.Traffic} t */
 export const routeResponses = ({ responses = {} }) => Object.values(responses).reduce((sum, n) => sum + n, 0)
 
-/**
- * Failed loads and 5xx responses are not added to the failed reads, because they usually are such reads.
- * @param {Api.Traffic} t
- */
-const failedRequests = (t) => Math.max(t.failedReads ?? 0, serverErrors(t))
+/** @param {Api.Traffic} t */
+export const failures = ({ failedRequests = 0, failedWrites = 0 }) => failedRequests + failedWrites
 
 /** @param {Api.Traffic} t */
-export const failures = (t) => failedRequests(t) + (t.failedWrites ?? 0)
+export const failedShare = (t) => Math.min(1, failures(t) / Math.max(t.requests ?? 0, 1))
 
 /** @param {Api.Traffic} t */
 const statusClasses = ({ responses = {} }) => Object.entries(responses).map(([name, n]) => `${name}\u00a0${count(n)}`).join(" · ")
@@ -36,14 +30,13 @@ const latencyTile = (label, p) => p && tile(`${label}, p99`, latency(p.p99), `p5
  * @param {Api.Traffic} t
  */
 export function trafficTiles(t) {
-  const { reads = 0, writes = 0, loads = 0, memoryHits = 0, redisHits = 0, failedLoads = 0, failedWrites = 0, passes = 0 } = t
+  const { reads = 0, writes = 0, loads = 0, memoryHits = 0, redisHits = 0, failedLoads = 0, failedWrites = 0, passes = 0, requests = 0, failedRequests = 0 } = t
   const responses = routeResponses(t)
-  const requests = Math.max(reads, responses) // not the writes, because one request through a route can invalidate several keys and tags
-  if (reads + writes + loads + responses === 0) return h("p", { id: "traffic", class: "card note" }, "No reads or writes in the last minute.")
+  if (requests + reads + writes + loads + responses === 0) return h("p", { id: "traffic", class: "card note" }, "No reads or writes in the last minute.")
   return h("dl", { id: "traffic", class: "tiles", "aria-label": "Traffic in the last minute" },
     tile("Reads per second", rate(t.readsPerSecond), `${rate(t.writesPerSecond)} writes per second`),
     reads > 0 && tile("Hit ratio", percent(hitRatio(t)), `memory ${percent(memoryHits / reads)} · Redis\u00a0${percent(redisHits / reads)}`),
-    requests > 0 && tile("Failed requests", count(failedRequests(t)), `of ${count(requests)} in the last minute`, failedRequests(t) > 0),
+    requests > 0 && tile("Failed requests", count(failedRequests), `of ${count(requests)} in the last minute`, failedRequests > 0),
     writes > 0 && tile("Failed writes", count(failedWrites), `of ${count(writes)}, including invalidations`, failedWrites > 0),
     responses > 0 && tile("Route responses", count(responses), statusClasses(t)),
     passes > 0 && tile("Not cached", count(passes), "requests went to the origin"),
@@ -72,9 +65,10 @@ function column(id, title, read, format, options = {}) {
 }
 
 export const columns = {
+  requests: column("requests", "Requests/s", (t) => t.requestsPerSecond, rate, { hint: "Keys read and written, and refused requests" }),
   reads: column("reads", "Reads/s", (t) => t.readsPerSecond, rate),
   hitRatio: column("hits", "Hit ratio", hitRatio, percent, { hint: "Reads answered from memory or Redis", class: "secondary" }),
-  errors: column("errors", "Failed", failures, count, { hint: "Failed reads, writes and requests through routes in the last minute", alarm: true }),
+  errors: column("errors", "Failed", failures, count, { hint: "Requests that failed or were refused in the last minute", alarm: true }),
   limited: column("limited", "Limited", (t) => t.limited ?? 0, count, { hint: "Rejected by a limit or quota in the last minute", class: "tertiary" }),
   writes: column("writes", "Writes/s", (t) => t.writesPerSecond, rate, { hint: "Including invalidations", class: "tertiary" }),
   loads: column("loads", "Loads/s", (t) => t.loadsPerSecond, rate, { class: "tertiary" }),
