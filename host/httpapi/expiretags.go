@@ -23,6 +23,8 @@ func graceNotice(space *directory.Namespace) string {
 	p := configured.Policy()
 	_, cachesResponses := space.Invalidator.(interface{ IsHandler() bool })
 	switch {
+	case p.Grace() > 0 && space.Keyspace != nil && !space.Keyspace.HasLoader():
+		return "the namespace has no loader, so only readers that ask for a lease get the old values; other readers find no key"
 	case p.StaleWhileRevalidate > 0:
 		return ""
 	case cachesResponses, space.Resolve != nil: // an unopened script may be a fetch handler
@@ -31,5 +33,6 @@ func graceNotice(space *directory.Namespace) string {
 	case p.StaleIfError > 0:
 		return "the namespace sets stale-if-error but not stale-while-revalidate, so readers wait for each load, and get the old value if it fails"
 	}
-	return "the namespace sets neither stale-while-revalidate nor stale-if-error, so the effect is that of an invalidation"
+	return "the namespace sets neither stale-while-revalidate nor stale-if-error, so the effect is that of an invalidation, " +
+		"except for values of other namespaces that depend on these and have a grace period"
 }

@@ -232,8 +232,10 @@ type Cache struct {
 
 	batchLoader loader.BatchLoader // loader, if it has LoadAll
 	batcher     *batcher.Batcher[string, loaded]
-	backoff     *origin.Backoff
-	breaker     *origin.Breaker
+	// backgroundBatcher is batcher for the loads that no reader waits for.
+	backgroundBatcher *batcher.Batcher[string, loaded]
+	backoff           *origin.Backoff
+	breaker           *origin.Breaker
 
 	lag   lagLimits
 	epoch uint64 // core.latestEpoch when this Cache was opened
@@ -314,6 +316,7 @@ func New(ctx context.Context, o Options) (*Cache, error) {
 	c.forwards, c.unlimitedForwards, c.callerCountsReads = o.Forwards, o.UnlimitedForwards, o.CallerCountsReads
 	c.batchLoader, _ = o.Loader.(loader.BatchLoader)
 	c.batcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
+	c.backgroundBatcher = &batcher.Batcher[string, loaded]{Window: p.Loads.BatchWindow, MaxSize: p.Loads.BatchKeys, ErrAborted: errExited}
 	c.backoff = &origin.Backoff{Max: p.Loads.MaxBackoff}
 	c.breaker = &origin.Breaker{Failures: p.Loads.CircuitBreaker.Failures, Cooldown: p.Loads.CircuitBreaker.Cooldown}
 	var err error

@@ -32,16 +32,16 @@ func limitsOf(p policy.Loads) limiter.Limits {
 }
 
 // acquireSlot takes a limiter slot for one loader call, or sets the error of its loads.
-// A load for which nobody waits gives way to those of readers; a later read starts it again.
+// A refresh does not queue.
 func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
-	if l := loads[0]; len(loads) == 1 && !l.mayQueue() {
+	if l := loads[0]; l.mode == modeRefresh {
 		if l.Err = c.limiter.TryAcquire(); l.Err != nil {
 			l.declineRefresh(l.token)
 		}
 		return l.Err == nil
 	}
 	began := c.l2.Now()
-	err := c.limiter.Acquire(ctx)
+	err := loads[0].awaitSlot(ctx)
 	if c.causes != nil {
 		c.causes.Queued(c.l2.Now().Sub(began))
 	}
@@ -51,14 +51,13 @@ func (c *Cache) acquireSlot(ctx context.Context, loads []*load) bool {
 	return err == nil
 }
 
-// mayQueue reports whether the load may wait for a slot. Background revalidations get half of the queue,
-// because the expiry of a tag starts them as fast as hits arrive.
-func (l *load) mayQueue() bool {
+// awaitSlot lets the loads of waiting readers go first, because the expiry of a tag starts background
+// revalidations as fast as hits arrive.
+func (l *load) awaitSlot(ctx context.Context) error {
 	if l.grace.background {
-		_, queued := l.limiter.Usage()
-		return queued < (l.policy.Loads.MaxQueued+1)/2
+		return l.limiter.AcquireLast(ctx)
 	}
-	return l.mode != modeRefresh
+	return l.limiter.Acquire(ctx)
 }
 
 // reject sets the error of loads that got no slot.
@@ -163,11 +162,15 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 			return c.loadAll(ctx, keys, l.request(), outcomes)
 		})
 	case l.coalesces():
-		outcomes[0], err = c.batcher.Do(l.key, func(keys []string) ([]loaded, error) {
+		window := c.batcher
+		if l.grace.background { // a reader's key must not wait in their queue
+			window = c.backgroundBatcher
+		}
+		outcomes[0], err = window.Do(l.key, func(keys []string) ([]loaded, error) {
 			l.coalesced = keys
 			all := make([]loaded, len(keys))
 			return all, c.guard(context.WithoutCancel(ctx), keys, func(ctx context.Context) error {
-				if err := c.limiter.Acquire(ctx); err != nil {
+				if err := l.awaitSlot(ctx); err != nil {
 					return err
 				}
 				defer c.limiter.Release()

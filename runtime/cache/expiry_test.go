@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -298,40 +299,54 @@ func TestDependentRetainsATagThatWasExpired(t *testing.T) {
 	})
 }
 
-func TestRenewalsLeaveRoomForMisses(t *testing.T) {
-	bubble(t, func(w *world) {
-		a := w.instance(expirable(time.Minute, 0), func(o *cache.Options) {
-			o.Policy.Loads = policy.Loads{MaxConcurrent: 2, MaxQueued: 4}
-		})
-		keys := make([]string, 20)
-		for n := range keys {
-			keys[n] = fmt.Sprint(n)
-			w.source.set(keys[n], "old")
-			a.get(t, keys[n])
-			w.source.set(keys[n], "new")
-		}
-		a.expireTag(t, "t")
-		var releases []func()
-		for _, key := range keys {
-			releases = append(releases, w.source.hold(key))
-			a.expectFrom(t, key, "old", cache.FromStale)
-			synctest.Wait()
-		}
-		w.source.set("missing", "loaded")
-		miss := async(a, "missing")
-		synctest.Wait()
-		for _, release := range releases {
-			release()
-		}
-		if found := <-miss; found.Value != "loaded" {
-			t.Errorf("the miss got %q", found.Value)
-		}
-		for _, key := range keys { // a renewal that gave way starts with the next read
-			a.get(t, key)
-			synctest.Wait()
-			if found := a.get(t, key); found.Value != "new" || w.source.count(key) != 2 {
-				t.Errorf("key %s has %q after %d loads", key, found.Value, w.source.count(key))
+// slowBulkSource takes a second for each call, and tags every value.
+type slowBulkSource struct{ bulkSource }
+
+func (s slowBulkSource) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
+	outcomes, _ := s.LoadAll(ctx, []loader.Request{req})
+	return outcomes[0].Result, outcomes[0].Err
+}
+
+func (s slowBulkSource) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
+	time.Sleep(time.Second)
+	outcomes, err := s.bulkSource.LoadAll(ctx, reqs)
+	for i := range outcomes {
+		outcomes[i].Result.Tags = []string{"t"}
+	}
+	return outcomes, err
+}
+
+func TestMissGoesAheadOfRenewals(t *testing.T) {
+	for _, window := range []time.Duration{policy.Off, time.Millisecond} {
+		bubble(t, func(w *world) {
+			a := w.instance(expirable(time.Hour, time.Hour), func(o *cache.Options) {
+				o.Loader = slowBulkSource{bulkSource{w.source}}
+				o.Policy.Loads = policy.Loads{MaxConcurrent: 2, MaxQueued: 4, QueueWait: 1500 * time.Millisecond, BatchWindow: window}
+			})
+			keys := make([]string, 20)
+			for n := range keys {
+				keys[n] = fmt.Sprint(n)
+				w.source.set(keys[n], "old")
+				a.get(t, keys[n])
+				w.source.set(keys[n], "new")
 			}
-		}
-	})
+			a.expireTag(t, "t")
+			for _, key := range slices.Concat(keys, keys) { // a renewal that found no room is no failure
+				if found := a.get(t, key); found.Grace != cache.GraceRevalidating {
+					t.Errorf("window %v: key %s has the grace %q", window, key, found.Grace)
+				}
+				time.Sleep(5 * time.Millisecond)
+			}
+			w.source.set("missing", "loaded")
+			a.expectFrom(t, "missing", "loaded", cache.FromLoader)
+
+			for _, key := range keys { // such a renewal starts with the next read
+				a.get(t, key)
+				time.Sleep(3 * time.Second)
+				if found := a.get(t, key); found.Value != "new" || w.source.count(key) != 2 {
+					t.Errorf("window %v: key %s has %q after %d loads", window, key, found.Value, w.source.count(key))
+				}
+			}
+		})
+	}
 }

@@ -3,6 +3,7 @@ package cache
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -123,7 +124,7 @@ func (c *Cache) release(ctx context.Context, loads []*load) {
 		case l.mode == modeRefresh:
 			l.postponed = l.refreshBackoff().Truncate(time.Millisecond) // the precision of Redis
 			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, l.postponed))
-		case l.grace.replaces && !l.grace.unusable && !l.basis.overtaken: // a pause needs a failure, and a value to serve meanwhile
+		case l.pausesRevalidation():
 			c.logRelease(c.l1.Postpone(ctx, l.key, l.token, c.policy.LeaseTTL, max(l.backedOff, revalidationPause)))
 		default:
 			leases = append(leases, l1.KeyToken{Key: l.key, Token: l.token})
@@ -134,6 +135,13 @@ func (c *Cache) release(ctx context.Context, loads []*load) {
 		c.counts.leases.Released.Add(uint64(len(leases)))
 		c.logRelease(cmp.Or(c.l1.ReleaseAll(ctx, leases)...))
 	}
+}
+
+// pausesRevalidation reports whether an unused token stays for a while. That needs a value to serve meanwhile, and a
+// failure: during the pause, readers get the value as they do in an outage.
+func (l *load) pausesRevalidation() bool {
+	gaveWay := l.grace.background && errors.As(l.Err, new(*OverloadedError))
+	return l.grace.replaces && !l.grace.unusable && !l.basis.overtaken && !gaveWay
 }
 
 func (c *Cache) logRelease(err error) {

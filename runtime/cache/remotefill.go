@@ -18,7 +18,7 @@ var (
 	errLeaseEnded   = &FillRefusedError{"the key was invalidated or written, or the lease has expired or was already used"}
 	errBelowFloor   = &FillRefusedError{"its version is older than the last known version of the key"}
 	errOverQuota    = &FillRefusedError{"the namespace has reached storage.max-bytes"}
-	errTagOrQuota   = &FillRefusedError{"one of its tags was invalidated or could not be recorded, or the namespace has reached storage.max-bytes"}
+	errTagOrQuota   = &FillRefusedError{"one of its tags was invalidated, was expired or could not be recorded, or the namespace has reached storage.max-bytes"}
 	errFillRejected = &FillRefusedError{"the key was invalidated, or Redis did not accept the write"}
 )
 

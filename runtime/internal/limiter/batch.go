@@ -49,7 +49,7 @@ func (b *Batch) Acquire(ctx context.Context) error {
 	}
 	err := l.limits.ErrQueueFull
 	if b.admitted || len(l.queue) < l.limits.MaxQueued {
-		err = l.waitLocked(ctx, b, len(l.queue), b.admitted || l.batched > 0)
+		err = l.waitLocked(ctx, &l.queue, b, len(l.queue), b.admitted || l.batched > 0)
 	}
 	if ctx.Err() == nil {
 		b.refusal = err

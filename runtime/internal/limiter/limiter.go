@@ -28,6 +28,7 @@ type Limiter struct {
 	batched  int // how many of the active slots batches hold
 	releases uint64
 	queue    []*waiter // empty while a slot is free
+	deferred []*waiter // like queue, for AcquireLast
 }
 
 type waiter struct {
@@ -71,21 +72,35 @@ func (l *Limiter) Acquire(ctx context.Context) error {
 	}
 	switch {
 	case singles < l.batched:
-		return l.waitLocked(ctx, nil, firstBatch, true)
+		return l.waitLocked(ctx, &l.queue, nil, firstBatch, true)
 	case len(l.queue) >= l.limits.MaxQueued:
 		return l.limits.ErrQueueFull
 	}
-	return l.waitLocked(ctx, nil, len(l.queue), false)
+	return l.waitLocked(ctx, &l.queue, nil, len(l.queue), false)
+}
+
+// AcquireLast is Acquire for work that nobody waits for. Such callers have a queue of their own, which
+// gets a slot only while no other caller is waiting.
+func (l *Limiter) AcquireLast(ctx context.Context) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.takeLocked(nil):
+		return nil
+	case len(l.deferred) >= l.limits.MaxQueued:
+		return l.limits.ErrQueueFull
+	}
+	return l.waitLocked(ctx, &l.deferred, nil, len(l.deferred), false)
 }
 
 // waitLocked queues the caller at the given position, and unlocks mu while it waits. A patient
 // caller waits for as long as slots keep being released.
-func (l *Limiter) waitLocked(ctx context.Context, batch *Batch, position int, patient bool) error {
+func (l *Limiter) waitLocked(ctx context.Context, queue *[]*waiter, batch *Batch, position int, patient bool) error {
 	w, limit, err := &waiter{batch: batch, granted: make(chan struct{})}, l.limits.MaxWait, l.limits.ErrBusy
 	if patient {
 		limit += l.limits.MaxHold
 	}
-	l.queue = slices.Insert(l.queue, position, w)
+	*queue = slices.Insert(*queue, position, w)
 	for {
 		releases := l.releases
 		l.mu.Unlock()
@@ -103,8 +118,8 @@ func (l *Limiter) waitLocked(ctx context.Context, batch *Batch, position int, pa
 		default:
 		}
 		if !patient || l.releases == releases {
-			i := slices.Index(l.queue, w)
-			l.queue = slices.Delete(l.queue, i, i+1)
+			i := slices.Index(*queue, w)
+			*queue = slices.Delete(*queue, i, i+1)
 			return err
 		}
 	}
@@ -121,7 +136,7 @@ func (l *Limiter) Release() {
 func (l *Limiter) Usage() (active, queued int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.active, len(l.queue)
+	return l.active, len(l.queue) + len(l.deferred)
 }
 
 // takeLocked takes a slot if one is free. batch is nil for a single caller.
@@ -144,8 +159,10 @@ func (l *Limiter) releaseLocked() {
 }
 
 func (l *Limiter) grantLocked() {
-	for len(l.queue) > 0 && l.takeLocked(l.queue[0].batch) {
-		close(l.queue[0].granted)
-		l.queue = l.queue[1:]
+	for _, queue := range [...]*[]*waiter{&l.queue, &l.deferred} {
+		for len(*queue) > 0 && l.takeLocked((*queue)[0].batch) {
+			close((*queue)[0].granted)
+			*queue = (*queue)[1:]
+		}
 	}
 }
