@@ -92,9 +92,12 @@ var incidentsOfMisses = map[string]incident{
 		before: scene{loader: "none", everySecond: sendingAll("PUT " + keysPath + "{key}")}},
 	"clients force reloads": {before: proxyScene.with(scene{route: "namespace: shop, client-reload: true"}),
 		during: scene{request: "GET /item/{key}\nCache-Control: no-cache"}, cause: cause.Reloaded, code: "reloads"},
-	"small memory":         {during: scene{settings: "ttl: 30s, local: { max-entries: 1 }"}, code: "memory-misses", says: []string{"evicts"}},
-	"stale values at once": {during: scene{settings: "ttl: 1s, stale-while-revalidate: 1m"}, cause: cause.Stale},
-	"harmless deployment":  {during: scene{once: deploying(`export const load = () => 2`)}},
+	"small memory": {during: scene{settings: "ttl: 30s, local: { max-entries: 1 }"}, code: "memory-misses", says: []string{"evicts", "local.max-entries = 1"}, never: "max-bytes"},
+	"small budget for memory": {before: scene{origin: answering(200, strings.Repeat("x", 40<<10))}, during: scene{maxValue: "8MiB, max-local-bytes: 128KiB"},
+		code: "memory-misses", says: []string{"limits.max-local-bytes = 128KiB"}, never: "more memory"},
+	"stale values at once":          {during: scene{settings: "ttl: 1s, stale-while-revalidate: 1m"}, cause: cause.Stale},
+	"deployment that starts slowly": {before: scene{settings: "ttl: 30s", loader: scriptLoader(`return 1`)}, during: scene{everySecond: startSlowly}},
+	"harmless deployment":           {during: scene{once: deploying(`export const load = () => 2`)}},
 }
 
 var incidentsOfStoring = map[string]incident{
@@ -132,6 +135,14 @@ var incidentsOfStoring = map[string]incident{
 		during: scene{request: "GET /me\nCookie: session={key}", origin: answering(200, "{cookie}", "Cache-Control: private")}},
 }
 
+// startSlowly deploys, shortly before the diagnosis, a script whose first loads take a long time.
+func startSlowly(s *stage) {
+	if s.sent == 4*(100+50) {
+		deploying(fmt.Sprintf(`export const load = () => new Promise((done) => setTimeout(done, Math.max(%d - Date.now(), 0), 1))`,
+			time.Now().Add(1900*time.Millisecond).UnixMilli()))(s)
+	}
+}
+
 func leaseAKey(s *stage) {
 	s.send(s.Context(), "DELETE "+keysPath+"leased")
 	s.send(s.Context(), "POST "+keysPath+"leased/lease")
@@ -166,6 +177,19 @@ var incidentsOfFailures = map[string]incident{
 		during: scene{origin: answering(429, "")}, cause: cause.OriginError, code: "origin-refuses", says: []string{"status 429"}},
 	"refusal that becomes not found": {before: scene{loader: scriptLoader(fetchOrigin + `return r.ok ? text : null`)},
 		during: scene{origin: answering(403, "")}, code: "origin-refuses", says: []string{"Not found: 100%"}},
+	"refusal of the only key, long ago": {code: "origin-refuses", says: []string{"refused the last 1 request with status 401", `instead of returning "not found"`},
+		before: scene{loader: scriptLoader(fetchOrigin + `return r.ok ? text : null`), request: "GET " + keysPath + "1", settings: "ttl: 5s, absent-ttl: 100s"},
+		during: scene{origin: answering(401, "")}},
+	"refusal of a few keys among many hits": {code: "origin-refuses", says: []string{"status 401"},
+		before: scene{loader: scriptLoader(`if (key !== "0") return ctx.value(1, { ttl: "1h" }); ` + fetchOrigin + `return r.ok ? text : null`),
+			settings: "ttl: 30s, absent-ttl: 30s"},
+		during: scene{origin: answering(401, "")}},
+	"key that is always forbidden": {before: scene{origin: answering(403, ""), settings: "ttl: 1h, absent-ttl: 30s",
+		loader: scriptLoader(`if (key !== "0") return 1; ` + fetchOrigin + `return r.ok ? text : null`)}},
+	"maintenance page": {code: "origin-fails", cause: cause.OriginError, never: "tail",
+		before: scene{loader: scriptLoader(fetchOrigin + `return JSON.parse(text)`), origin: answering(200, "1", "Content-Type: application/json")},
+		during: scene{origin: answering(200, "<p>Back soon", "Content-Type: text/html; charset=utf-8")},
+		says:   []string{"changed from application/json to text/html", "last response: status 200, text/html, 12 bytes"}},
 	"refusal in Wasm": {before: wasmScene, during: scene{origin: answering(401, "")}, code: "origin-refuses"},
 	"moved API": {before: scene{loader: scriptLoader(fetchOrigin + `return r.ok ? text : null`)},
 		during: scene{origin: answering(404, "")}, code: "not-found", never: "absent-ttl"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/host/admin/client"
@@ -44,14 +45,16 @@ type diagnosis struct {
 	Notes      []string
 }
 
+type rankedNamespace struct {
+	Namespace string
+	Finding   finding
+}
+
 type ranking struct {
 	Findings   []finding
-	Namespaces []struct {
-		Namespace string
-		Finding   finding
-	}
-	Tenants []struct{ Tenant, Summary string }
-	Notes   []string
+	Namespaces []rankedNamespace
+	Tenants    []struct{ Tenant, Summary string }
+	Notes      []string
 }
 
 // Run succeeds whatever it finds.
@@ -141,8 +144,11 @@ func (r *ranking) text() string {
 	for _, ns := range r.Namespaces {
 		namespaces += ns.Namespace + ": " + ns.Finding.text()
 	}
-	for _, t := range r.Tenants {
-		tenants += "Tenant " + t.Tenant + ": " + t.Summary + "\n"
+	for _, t := range r.Tenants { // only those that the lines above leave out
+		listed := slices.ContainsFunc(r.Namespaces, func(ns rankedNamespace) bool { return strings.HasPrefix(ns.Namespace, t.Tenant+"/") })
+		if !listed && !strings.Contains(service, t.Summary) {
+			tenants += "Tenant " + t.Tenant + ": " + t.Summary + "\n"
+		}
 	}
 	if service+namespaces == "" {
 		service = "No findings."

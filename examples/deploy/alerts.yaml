@@ -126,7 +126,7 @@ groups:
             and then disappeared or restarted. It may have delivered or saved them since, and a queue that formed after that scrape goes unnoticed.
             Unless the log shows a shutdown without "invalidations dropped" and the instance has kept its directory, run cocache-run invalidate-all on the namespace once Redis is available.
 
-      # Failed reads of any cause. The second condition finds the namespaces that are summed as _other.
+      # Reads that have reached their namespace. The second condition finds the namespaces that are summed as _other.
       - alert: CocacheReadsFailing
         expr: |
           sum by (job, cocache_namespace) (rate(cocache_reads_total{outcome="error"}[5m]))
@@ -138,9 +138,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of reads fail in {{ $labels.cocache_namespace }}"
-          description: Over 5% of the reads fail, for any reason. For a namespace in _other, that has held in each of five minutes on some instance. The admin page shows the namespace's last error, and its loader's log.
+          description: Over 5% of the reads that reach the namespace fail. CocacheClientsGetErrors also covers the requests that are refused earlier. For a namespace in _other, that has held in each of five minutes on some instance. The admin page shows the namespace's last error, and its loader's log.
 
-      # A request that a limit refuses never becomes a read, so the rule above does not see it.
+      # Every error that a tenant's clients get, on any listener. The tenant is empty for the configuration's own.
+      - alert: CocacheClientsGetErrors
+        expr: max by (job, cocache_tenant, code) (cocache_client_errors_ratio) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the requests of {{ or $labels.cocache_tenant "the configuration" }} get {{ $labels.code }}'
+          description: On some instance, over 5% of a tenant's requests get one error code. That includes a revoked or expired token, and a namespace that cannot be opened. The command diagnose names the token, the limit or the instance.
+
+      # A request that a limit refuses never becomes a read, so CocacheReadsFailing does not see it.
       - alert: CocacheRequestsRefused
         expr: |
           sum by (job, cocache_namespace) (rate(cocache_rate_limited_total[5m]) + rate(cocache_inflight_limited_total[5m]))

@@ -236,6 +236,7 @@ func (b *FetchBudget) roundTrip(ctx context.Context, h *hop, header http.Header,
 	if err != nil {
 		return FetchResponse{}, nil, fetchError(h.origin, err)
 	}
+	sent.Received(status, resp.Header.Get("Content-Type"), len(body))
 	_, reason, _ := strings.Cut(resp.Status, " ")
 	return FetchResponse{Status: resp.StatusCode, StatusText: reason, URL: h.url, Header: resp.Header, Body: body,
 		Trailer: trailersOf(resp), Proto: resp.Proto, Uncompressed: resp.Uncompressed}, nil, nil

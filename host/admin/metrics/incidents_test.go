@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/host/admin/metrics"
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/service/answers"
 	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/host/internal/service/originstats"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
@@ -33,5 +34,7 @@ func registerIncidentMetrics(m *metrics.Metrics) {
 	cfg := &config.Config{Redis: config.Redis{Mode: "standalone", Addresses: []string{"127.0.0.1:1"}}}
 	options := capacity.Options{Redis: incident{}, Config: func() *config.Config { return cfg }, Catalog: catalog.New(catalog.Options{})}
 	m.Register(capacity.New(options).Metrics())
-	m.Register(fleetstats.New(nil, "a", incident{}).FailureMetrics())
+	fleet := fleetstats.New(nil, "a", incident{})
+	fleet.Errors.Add("shop~id~users", answers.Count{Code: "unauthorized", N: 3})
+	m.Register(fleet.FailureMetrics())
 }

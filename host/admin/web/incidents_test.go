@@ -236,7 +236,7 @@ func stageTraffic(t *testing.T, s *stage) {
 	})
 	t.Run("ranking", func(t *testing.T) {
 		got := s.diagnose(t, "operator")
-		if !strings.HasPrefix(got, "shop/users: ") || !strings.Contains(got, "Tenant shop: ") || strings.Contains(got, "healthy") {
+		if !strings.HasPrefix(got, "shop/users: ") || strings.Contains(got, "Tenant shop: ") || strings.Contains(got, "healthy") {
 			t.Error(got)
 		}
 		p := open(t, s.browser, "http://"+s.instances[0].Admin+"/")

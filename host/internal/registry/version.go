@@ -145,6 +145,9 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	deferred := v.source.Deferred() // in this order, because the loader may be opening
 	v.batches = v.source.TakesBatches()
 	origin, source := v.source.HTTP(), v.source.Loader()
+	if origin == nil && (predecessor == nil || predecessor.source != v.source) {
+		e.origins.LoaderStarts()
+	}
 	v.handles = v.source.IsHandler()
 	if v.handles {
 		origin = v.handlerOrigin()

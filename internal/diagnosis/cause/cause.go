@@ -54,6 +54,9 @@ const (
 	Canceled      Cause = "canceled" // the reader has left
 )
 
+// InsteadOf separates two media types in the subject of an OriginError: that of its responses, and the usual one.
+const InsteadOf = " instead of "
+
 // Codes lists all that a report can have.
 var Codes = []Cause{
 	New, Expired, Invalidated, Evicted, Variant, Unfilled, Reloaded, Stale,

@@ -60,6 +60,7 @@ type Call struct {
 	failedOrigin string    // guarded by mu; see Blame
 	failure      Outcome   // guarded by mu
 	failedAt     time.Time // guarded by mu
+	last         Response  // guarded by mu
 }
 
 // Blame marks the error of a call with its last request that got no response or an error status. A loader that has

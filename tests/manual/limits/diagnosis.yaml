@@ -21,6 +21,14 @@ limits:
     constant: internal/diagnosis/cause.MaxSubjects
     scope: namespace on an instance
     beyond: Further ones get the subject `other`.
+  - name: Different errors of clients, by code and token or limit
+    constant: host/internal/service/answers.MaxSubjects
+    scope: namespace on an instance
+    beyond: Further ones have only their code.
+  - name: Revoked or removed tokens that a finding can name
+    constant: host/internal/tenants/catalog.MaxFormerTokens
+    scope: tenant
+    beyond: The requests of an earlier one count as those of an unknown token.
   - name: Namespaces whose figures are compared with their past
     constant: host/internal/service/fleetstats.maxMeasured
     scope: minute

@@ -4,7 +4,7 @@ limits:
     field: metrics.max-namespaces
     scope: instance
     beyond: The less busy ones are summed as `_other`.
-  - name: Namespaces in `cocache_failed_reads_ratio`
+  - name: Series of `cocache_failed_reads_ratio`, and of `cocache_client_errors_ratio`
     constant: host/internal/service/fleetstats.maxFailingSeries
     scope: instance
     beyond: Those with the lowest shares are left out.

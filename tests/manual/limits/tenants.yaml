@@ -213,6 +213,12 @@ limits:
     text: local maxNamespaces, instanceTTL = 1000
     scope: tenant
     beyond: Further ones are summed as `_other`.
+  - name: Tokens whose last use is recorded, including revoked ones
+    value: "1000"
+    source: host/internal/tenants/usage/record.lua
+    text: local maxTokens = 1000
+    scope: tenant
+    beyond: The earliest uses are forgotten.
   - name: Size of a JWT
     constant: host/internal/jwtauth.maxJWTBytes
     unit: bytes

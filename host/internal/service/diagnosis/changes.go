@@ -74,6 +74,8 @@ func (e *examination) blameChange(f *Finding) {
 		f.Summary = fmt.Sprintf("This began right after %s at %s. %s", what, blamed.UTC().Format("15:04:05 MST"), f.Summary)
 		if strings.HasPrefix(f.Code, "origin-") && f.Advice != "" { // the origin may have changed at the same time
 			f.Evidence = append(f.Evidence, "If that is a coincidence: "+f.Advice)
+		} else if f.Code == "memory-misses" && f.Advice != "" { // it names the limit in force
+			f.Evidence = append(f.Evidence, f.Advice)
 		}
 		f.Advice, f.PredictedHitRatio = undo, nil
 	}

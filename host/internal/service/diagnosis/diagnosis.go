@@ -118,6 +118,8 @@ type Service struct {
 	Redis *Redis
 	// Definition returns the settings of a namespace by its storage name.
 	Definition func(storage string) config.Namespace
+	// MaxLocalBytes is limits.max-local-bytes of this instance, or 0 if that is not set.
+	MaxLocalBytes int64
 }
 
 // Of returns the diagnosis of a namespace.

@@ -114,6 +114,7 @@ func (e *examination) find() []Finding {
 	for i := range e.Origins {
 		e.findOriginFailure(&e.Origins[i])
 	}
+	e.findLockout()
 	e.findSlowOrigins()
 	e.findFailures()
 	e.findAnswers()

@@ -135,6 +135,11 @@ func (e *examination) reportFailure(c cause.Count) {
 	case cause.OriginError:
 		f.Code = "origin-fails"
 		what = "reads fail after a request to " + describeOutcome(subject)
+		if response, usual, changed := strings.Cut(subject, cause.InsteadOf); changed {
+			origin, mediaType, _ := strings.Cut(response, " ")
+			what = fmt.Sprintf("reads fail, because the responses of the origin %s have changed from %s to %s", origin, usual, mediaType)
+			f.Advice = "Check that origin. A maintenance page, a sign-in page or a proxy may answer in its place."
+		}
 		f.Evidence = e.failedLoads(&c)
 	case cause.ErrorResponse:
 		if !httpvalue.IsServerError(statusOf(c.Cause)) {

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/runtime/units"
 )
 
 // slowSeconds is slow even if it has never been faster, provided that many readers wait for it.
@@ -92,11 +93,19 @@ func (e *examination) findSlowLoads() {
 	if len(e.findings) > 0 && !e.has("not-found", "reads-refused") { // failing loads take another time than others
 		return
 	}
-	if t := e.trend(loadTime); e.Traffic.LoadLatency != nil && e.isSlow(&t, e.Traffic.LoadLatency.P50) {
+	t, loads := e.trend(loadTime), e.Traffic.LoadLatency
+	started := e.Circumstances.LoaderStarted && loads != nil
+	if started && loads.P50 < slowSeconds && !loadTime.isWorse(loads.P50, t.before) { // only the first loads have waited
+		return
+	}
+	if loads != nil && e.isSlow(&t, loads.P50) {
 		f := Finding{Code: "loads-slow", suspects: ofCode | ofSettings}
+		if started {
+			f.Evidence = []string{"The loader has started in the last minute, and its first loads have waited for that."}
+		}
 		f.Summary = strings.TrimSpace("Loads take " + duration(t.now) + " on average. " + e.slowInput(t.now))
 		if l := e.definition().Loader; l != nil && len(l.AllowDatabases) > 0 {
-			f.Evidence = []string{"That includes the loader's SQL queries, and their wait for a connection."}
+			f.Evidence = append(f.Evidence, "A load includes the loader's SQL queries, and their wait for a connection.")
 		}
 		for _, o := range e.Origins {
 			line := "A request to " + o.Origin + " takes " + duration(float64(o.Counts().Seconds)/float64(max(o.Requests, 1)))
@@ -135,13 +144,35 @@ func (e *examination) findMemoryMisses() {
 		f.Evidence = append(f.Evidence, "The namespace's local tier is off.")
 	case !evicts: // memory is filling after a start, or writes remove its copies
 		return
-	case local.MaxBytes > 0 || local.MaxEntries > 0:
-		f.Advice = "Raise or remove the namespace's local.max-bytes and local.max-entries."
 	default:
-		f.Advice = "Give the instances more memory."
+		f.Advice = e.adviseOnMemory(local.MaxBytes, local.MaxEntries)
 	}
 	if evicts {
 		f.Summary += " Memory evicts " + short(e.Traffic.EvictionsPerSecond) + " values a second."
 	}
 	e.add(f, weightOfRedisHits, t.now*e.hitRatio)
+}
+
+// adviseOnMemory names the limits that make memory evict. It takes those of the namespace, of which 0 is not set.
+func (e *examination) adviseOnMemory(maxBytes int64, maxEntries int) string {
+	var own, advice []string
+	if maxBytes > 0 {
+		own = append(own, "local.max-bytes = "+units.SizeText(maxBytes))
+	}
+	if maxEntries > 0 {
+		own = append(own, fmt.Sprint("local.max-entries = ", maxEntries))
+	}
+	if own != nil {
+		advice = []string{"Raise or remove the namespace's " + enumerate(own) + "."}
+	}
+	switch budget := e.service.MaxLocalBytes; {
+	case own != nil && !e.service.MemoryIsFull:
+	case budget == 0:
+		advice = append(advice, "Give the instances more memory.")
+	case e.service.Instances == nil: // the client may not see the service's figures
+		advice = append(advice, "The operator can raise limits.max-local-bytes, which all namespaces share.")
+	default:
+		advice = append(advice, "Raise or remove limits.max-local-bytes = "+units.SizeText(budget)+", which all namespaces share.")
+	}
+	return strings.Join(advice, " ")
 }

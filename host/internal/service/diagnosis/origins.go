@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/service/fleetstats"
 	"github.com/cocache/cocache/internal/diagnosis/cause"
@@ -15,6 +17,8 @@ import (
 
 // minOriginFailureShare is higher than minFailureShare, because loaders may try again.
 const minOriginFailureShare = 0.05
+
+const notFoundAdvice = ` Have the loader fail for that response, instead of returning "not found".`
 
 // describeOutcome takes the subject of cause.OriginError.
 func describeOutcome(subject string) string { return strings.Replace(subject, " ", " that got ", 1) }
@@ -69,7 +73,7 @@ func (e *examination) findOriginFailure(o *fleetstats.Origin) {
 			if t.now-t.before > affected+minCost {
 				f.isCached = true
 				if answer.name == notFoundShare.name {
-					f.Advice += ` Have the loader fail for that response, instead of returning "not found".`
+					f.Advice += notFoundAdvice
 				}
 				f.Evidence = append(f.Evidence, cachedAnswers)
 			}
@@ -80,6 +84,39 @@ func (e *examination) findOriginFailure(o *fleetstats.Origin) {
 		e.add(f, weightOfDelays, hidden)
 	} else {
 		e.add(f, weightOfErrors, max(affected, weightOfDelays*hidden))
+	}
+}
+
+// findLockout reports refusals that are too few or too old for findOriginFailure, as with a few keys whose
+// "not found" is cached. Some keys may always get a 403, so that counts only if the answers have changed.
+func (e *examination) findLockout() {
+	l := e.Circumstances.Lockout
+	if l == nil || e.Engine == "http" || e.has("origin-refuses") || slices.ContainsFunc(e.Origins, func(o fleetstats.Origin) bool {
+		return o.Origin == l.Origin && o.Statuses.Successful > 0
+	}) {
+		return
+	}
+	t := e.trend(notFoundShare)
+	notFound := float64(e.Present.Measures[fleetstats.NotFound]) / max(e.requests, 1)
+	isRepeated := l.Requests > 1 && time.Since(l.Last) < time.Minute
+	if !t.isWorse && (l.Status != http.StatusUnauthorized || notFound < minCost && !isRepeated) {
+		return
+	}
+	f := Finding{Code: "origin-refuses", Advice: "Check the credentials that it gets.", suspects: ofAny, onset: t.onset}
+	f.Summary = fmt.Sprintf("The origin %s has refused the last %s with status %d.", l.Origin, plural(l.Requests, "request"), l.Status)
+	failed := e.take(func(c cause.Cause) bool {
+		return c.Code() == cause.OriginError && strings.HasPrefix(c.Subject(), l.Origin+" ")
+	})
+	f.Evidence = []string{"The last refusal was " + duration(max(time.Since(l.Last).Seconds(), 1)) + " ago.", e.effect(failed)}
+	if notFound > 0 {
+		f.Evidence = append(f.Evidence, percent(notFound)+` of reads get "not found".`, cachedAnswers)
+		f.Advice += notFoundAdvice
+		f.isCached = true
+	}
+	if affected := notFound + e.share(failed); affected >= minFailureShare {
+		e.add(f, weightOfErrors, min(affected, 1))
+	} else {
+		e.add(f, weightOfDelays, minFailureShare)
 	}
 }
 

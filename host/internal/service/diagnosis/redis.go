@@ -220,7 +220,7 @@ func (e *examination) findRedisTrouble() {
 		weight, share = weightOfDelays, 1-float64(t.MemoryHits)/requests
 	}
 	effect(isNotable(bypassed.N, e.requests), "redis-bypassed",
-		percent(e.share(bypassed))+" of reads call the loader without a fill, because Redis fails or refuses writes.")
+		percent(e.share(bypassed))+" of reads call the loader and cannot store its result, because Redis fails or refuses writes.")
 
 	full := e.service.Redis.finding()
 	evicts := slices.ContainsFunc(e.causes, func(c cause.Count) bool { return c.Cause == cause.Evicted && e.share(c) >= minFaultCost })

@@ -94,6 +94,13 @@ type Sample struct {
 	// These are the results of origins.Meter.Recent.
 	Origins     []originstats.Row
 	SlowestLoad float32
+	Circumstances
+}
+
+// Circumstances can explain a namespace's figures. See the methods of originstats.Meter with these names.
+type Circumstances struct {
+	Lockout       *originstats.Lockout `json:"lockout,omitempty"`
+	LoaderStarted bool                 `json:"loaderStarted,omitempty"`
 }
 
 // reading is what a report needs of a namespace's figures.
@@ -163,6 +170,7 @@ type namespaceReport struct {
 	Origins  []originstats.Row `json:"origins,omitempty"`
 	Causes   cause.Counts      `json:"causes,omitempty"`
 
+	Circumstances
 	ErrorCounts answers.Counts `json:"errors,omitempty"`
 }
 
@@ -265,7 +273,7 @@ func (m *Monitor) measure(endPeriod bool) *report {
 			counted[s.Serial] = read.activity
 		}
 		ids = append(ids, s.Serial)
-		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins, s.Causes, nil})
+		r.Namespaces = append(r.Namespaces, namespaceReport{s.Description, read.usage, s.KeyStats, s.Origins, s.Causes, s.Circumstances, nil})
 	}
 
 	m.mu.Lock()

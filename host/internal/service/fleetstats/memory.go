@@ -6,6 +6,11 @@ type MemoryBudget struct {
 	MaxBytes  int64 `json:"maxBytes"`
 }
 
+// isFull allows for the room that an eviction has just made. b may be nil.
+func (b *MemoryBudget) isFull() bool {
+	return b != nil && b.UsedBytes > 0 && b.UsedBytes >= b.MaxBytes/5*4
+}
+
 // MemoryTier is the sum of the instances that report a budget.
 type MemoryTier struct {
 	MemoryBudget

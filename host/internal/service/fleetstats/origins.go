@@ -53,6 +53,22 @@ func (n *Namespace) addOrigins(rows []originstats.Row) {
 	}
 }
 
+func (c *Circumstances) add(other Circumstances) {
+	c.LoaderStarted = c.LoaderStarted || other.LoaderStarted
+	if c.Lockout == nil || other.Lockout == nil {
+		c.Lockout = cmp.Or(c.Lockout, other.Lockout)
+		return
+	}
+	latest, earlier := *c.Lockout, *other.Lockout // reports are shared
+	if earlier.Last.After(latest.Last) {
+		latest, earlier = earlier, latest
+	}
+	if earlier.Origin == latest.Origin {
+		latest.Requests += earlier.Requests
+	}
+	c.Lockout = &latest
+}
+
 // atMost lowers percentiles that interpolation has put above the slowest event. p may be nil.
 func (p *Percentiles) atMost(slowest float32) *Percentiles {
 	if p == nil {

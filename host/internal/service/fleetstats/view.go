@@ -78,6 +78,8 @@ type View struct {
 	Strangers ErrorCounts `json:"strangers,omitempty"`
 	// Configured is like a tenant, for the namespaces and tokens of the configuration.
 	Configured Tenant `json:"-"`
+	// MemoryIsFull means that some instance has nearly used up its budget for cached values.
+	MemoryIsFull bool `json:"-"`
 	// Reporting counts the instances whose traffic is known.
 	Reporting int `json:"-"`
 	// RedisSeconds is the median round trip to Redis of the instance SlowestToRedis.
@@ -108,6 +110,8 @@ type Namespace struct {
 
 	Storage string       `json:"-"` // its storage name
 	Causes  cause.Counts `json:"-"`
+	// Circumstances has the latest Lockout, with the requests of all instances.
+	Circumstances Circumstances `json:"-"`
 }
 
 // Share is the part of a namespace that is on one instance.
@@ -160,6 +164,7 @@ func (s *Snapshot) View(viewer Viewer) View {
 			v.Total.add(r.Total, r.Seconds)
 		}
 		v.Reporting++
+		v.MemoryIsFull = v.MemoryIsFull || r.MemoryBudget.isFull()
 		v.addOwners(r, viewer, tenants, instance)
 		for _, part := range r.Namespaces {
 			name, visible := viewer.NameOf(part.Name)
@@ -196,6 +201,7 @@ func (n *Namespace) add(part namespaceReport, seconds float64, instance string, 
 	n.Traffic.add(part.usage, seconds)
 	n.addOrigins(part.Origins)
 	n.Errors.add(part.ErrorCounts, instance)
+	n.Circumstances.add(part.Circumstances)
 	n.Type = cmp.Or(n.Type, part.Type)
 	for _, c := range part.Causes {
 		n.Causes.Add(c)

@@ -36,7 +36,8 @@ func (o *Operator) Rank(ctx context.Context, viewer fleetstats.Viewer) diagnosis
 // gather returns what the client may know of the service, and of its namespaces or of viewer.Detail.
 func (o *Operator) gather(ctx context.Context, viewer fleetstats.Viewer) (*diagnosis.Service, []*diagnosis.Namespace) {
 	snapshot := o.Fleet.Snapshot(ctx)
-	service := &diagnosis.Service{View: snapshot.View(viewer), Definition: o.Registry.Definition}
+	service := &diagnosis.Service{View: snapshot.View(viewer), Definition: o.Registry.Definition,
+		MaxLocalBytes: o.Registry.View().Config.Limits.MaxLocalBytes}
 	if viewer.SeesAll {
 		service.Redis = o.redisForDiagnosis(ctx)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/net/outbound"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -29,7 +30,7 @@ type metered struct {
 func (l metered) Load(ctx context.Context, req loader.Request) (loader.Result, error) {
 	ctx, call := outbound.Track(ctx, l.meter)
 	result, err := l.loader.Load(ctx, req)
-	return result, annotate(ctx, call, err)
+	return result, l.meter.annotate(ctx, call, err)
 }
 
 type meteredBatch struct {
@@ -40,13 +41,18 @@ type meteredBatch struct {
 func (l meteredBatch) LoadAll(ctx context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
 	ctx, call := outbound.Track(ctx, l.meter)
 	outcomes, err := l.batch.LoadAll(ctx, reqs)
-	for i := range outcomes {
-		outcomes[i].Err = annotate(ctx, call, outcomes[i].Err)
+	if err != nil {
+		return outcomes, l.meter.annotate(ctx, call, err)
 	}
-	return outcomes, annotate(ctx, call, err)
+	for i := range outcomes {
+		outcomes[i].Err = l.meter.annotate(ctx, call, outcomes[i].Err)
+	}
+	return outcomes, nil
 }
 
-func annotate(ctx context.Context, call *outbound.Call, err error) error {
+func (m *Meter) annotate(ctx context.Context, call *outbound.Call, err error) error {
+	last := call.LastResponse()
+	changedType := m.noteCall(last, err != nil)
 	if err == nil {
 		return nil
 	}
@@ -54,7 +60,7 @@ func annotate(ctx context.Context, call *outbound.Call, err error) error {
 	if ofLoader && failure.Kind == loader.TimedOut || outbound.IsDue(ctx) {
 		return call.Annotate(err)
 	}
-	return call.Blame(err)
+	return last.Annotate(call.Blame(cause.Mark(err, changedType)))
 }
 
 // Passes counts the requests that routes pass on outside a load. An origin that refuses their credentials refuses

@@ -81,7 +81,10 @@ type Row struct {
 
 // Meter belongs to one namespace. The zero Meter is ready, and it is safe for concurrent use.
 type Meter struct {
-	mu       sync.Mutex // guards all fields
+	starting atomic.Bool // see LoaderStarts
+
+	mu       sync.Mutex // guards the following fields
+	past     past
 	rows     []row
 	requests period
 	loads    period
@@ -119,7 +122,9 @@ func (m *Meter) Request(origin string, outcome outbound.Outcome, took time.Durat
 		return
 	}
 	m.expireRows()
-	c := &m.rowOf(origin[:min(len(origin), maxNameBytes)]).counts[0]
+	origin = origin[:min(len(origin), maxNameBytes)]
+	m.past.noteStatus(origin, int(outcome))
+	c := &m.rowOf(origin).counts[0]
 	switch outcome {
 	case outbound.Failed:
 		c.Failures++

@@ -8,7 +8,8 @@
 -- ARGV[1]  the instance
 -- ARGV[2]  the batch's number, which grows
 -- ARGV[3]  the batch, as lines "n NAMESPACE COUNT..." and "u TOKEN MINUTE"
-local maxNamespaces, maxTokens, instanceTTL = 1000, 1000, 3600000
+local maxNamespaces, instanceTTL = 1000, 3600000
+local maxTokens = 1000
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local function text(n) return string.format('%.0f', n) end

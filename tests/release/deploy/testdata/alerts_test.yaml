@@ -185,6 +185,18 @@ tests:
           - { labels: '{alertname="CocacheLoaderFailing",cocache_namespace="broken"}', value: 1 }
           - { labels: '{alertname="CocacheReadsFailing",cocache_namespace="shop/small"}', value: 1 }
 
+  - name: a revoked token, a few wrong requests and a short outage
+    interval: 1m
+    input_series:
+      - { series: 'up{job="cocache"}', values: 1x30 }
+      - { series: 'cocache_client_errors_ratio{cocache_tenant="shop",code="unauthorized"}', values: 1x20 }
+      - { series: 'cocache_client_errors_ratio{cocache_tenant="bank",code="invalid-key"}', values: 0.01x20 }
+      - { series: 'cocache_client_errors_ratio{cocache_tenant="blog",code="draining"}', values: _x13 1x2 }
+    promql_expr_test:
+      - expr: count by (alertname, cocache_tenant, code) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{alertname="CocacheClientsGetErrors",cocache_tenant="shop",code="unauthorized"}', value: 1 }]
+
   - name: a refusing origin and a slow Redis
     interval: 1m
     input_series:
