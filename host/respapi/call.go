@@ -78,9 +78,10 @@ func (k *call) lasting() *call {
 func (k *call) answer(r reply, err error) pipeline.Answer {
 	result := "ok"
 	if err != nil {
-		text := access.Readable(k.view.Namespaces, k.token, textOf(k.ctx, err))
+		failure := asAnswer(k.ctx, err)
+		text := access.Readable(k.view.Namespaces, k.token, textOf(k.ctx, failure))
 		result, r = resultOf(text), say(text)
-		k.countError(err)
+		k.countError(failure)
 	}
 	k.end(result, err)
 	return r

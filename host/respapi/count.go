@@ -47,6 +47,15 @@ func (s *session) ProtocolError(err error) {
 	}
 }
 
+// asAnswer converts an error to a problem, unless it has a reply of its own. A flood of refusals then pays for that only once.
+func asAnswer(ctx context.Context, err error) error {
+	switch err.(type) { //nolint:errorlint // as in textOf, a wrapped error has no reply of its own
+	case refusal, unknownError, *someFailed, *problem.Problem:
+		return err
+	}
+	return problem.Of(ctx, err)
+}
+
 // problemOf returns the HTTP API's form of an error.
 func problemOf(ctx context.Context, err error) *problem.Problem {
 	if some, ok := errors.AsType[*someFailed](err); ok {
@@ -55,7 +64,7 @@ func problemOf(ctx context.Context, err error) *problem.Problem {
 	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		return p
 	}
-	if !errors.As(err, new(refusal)) {
+	if _, inWords := errors.AsType[refusal](err); !inWords {
 		return problem.Of(ctx, err)
 	}
 	word, detail, _ := strings.Cut(err.Error(), " ")

@@ -81,15 +81,15 @@ type Row struct {
 
 // Meter belongs to one namespace. The zero Meter is ready, and it is safe for concurrent use.
 type Meter struct {
-	starting atomic.Bool // see LoaderStarts
-
-	mu       sync.Mutex // guards the following fields
+	mu       sync.Mutex // guards all fields but starting
 	past     past
 	rows     []row
 	requests period
 	loads    period
 	slowest  [2]float32 // load, in seconds
 	closed   bool
+
+	starting atomic.Bool // see LoaderStarts
 }
 
 type row struct {

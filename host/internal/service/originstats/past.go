@@ -24,23 +24,23 @@ type Lockout struct {
 
 // past is guarded by Meter.mu.
 type past struct {
-	lockout Lockout
+	lockout *Lockout // nil in most namespaces
 	// usable has the origins and media types of the responses after which loads have succeeded, the latest last.
 	usable  []outbound.Response
-	started time.Time // when the first load of a new loader ended
+	started int64 // Unix nanoseconds at which the first load of a new loader ended
 }
 
 // noteStatus takes the status of a response, or a negative outcome.
 func (p *past) noteStatus(origin string, status int) {
 	switch {
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
-		if p.lockout.Origin != origin {
-			p.lockout = Lockout{Origin: origin}
+		if p.lockout == nil || p.lockout.Origin != origin {
+			p.lockout = &Lockout{Origin: origin}
 		}
 		p.lockout.Requests++
 		p.lockout.Status, p.lockout.Last = status, time.Now()
-	case status > 0 && status < http.StatusInternalServerError && p.lockout.Origin == origin:
-		p.lockout = Lockout{}
+	case status > 0 && status < http.StatusInternalServerError && p.lockout != nil && p.lockout.Origin == origin:
+		p.lockout = nil
 	}
 }
 
@@ -48,10 +48,10 @@ func (p *past) noteStatus(origin string, status int) {
 func (m *Meter) Lockout() *Lockout {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if time.Since(m.past.lockout.Last) >= lockoutRetention {
+	if m.past.lockout == nil || time.Since(m.past.lockout.Last) >= lockoutRetention {
 		return nil
 	}
-	return new(m.past.lockout)
+	return new(*m.past.lockout)
 }
 
 // LoaderStarts says that the next load has to start a module, a script or a plug-in.
@@ -61,7 +61,7 @@ func (m *Meter) LoaderStarts() { m.starting.Store(true) }
 func (m *Meter) LoaderStarted() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return time.Since(m.past.started) < loadPeriod
+	return time.Since(time.Unix(0, m.past.started)) < loadPeriod
 }
 
 // noteCall ends a call of the loader. If that has failed after a successful response of a media type that its origin
@@ -76,7 +76,7 @@ func (m *Meter) noteCall(last outbound.Response, failed bool) cause.Cause {
 	defer m.mu.Unlock()
 	p, kind := &m.past, outbound.Response{Origin: last.Origin, MediaType: last.MediaType}
 	if started {
-		p.started = time.Now()
+		p.started = time.Now().UnixNano()
 	}
 	if !hasContent || slices.Contains(p.usable, kind) {
 		return ""
