@@ -28,6 +28,11 @@ In a setting's path, ~*~ stands for a name of your choice, or for any listener.
 A limit without a setting is fixed at its maximum. A tenant's plan can set a lower maximum for the settings of a namespace.
 `
 
+// commonLimits is the length of the page's first table. A longer one would be no shortcut.
+const commonLimits = 20
+
+var limitColumns = []string{"Limit", "Default", "Maximum", "Scope", "Beyond the limit"}
+
 // limitTable is a file in the directory limits, and a section of the page.
 type limitTable struct {
 	Title  string
@@ -39,6 +44,7 @@ type limit struct {
 	Name   string // what is limited, as Markdown
 	Scope  string // what the number applies to, such as a request or a tenant
 	Beyond string // what happens beyond the limit, as Markdown
+	Common string // repeats the row in the first table, under this name, which must be clear without the section's title
 
 	Field    string // the path of a setting
 	Constant string // DIRECTORY.NAME of a package-level constant
@@ -50,7 +56,7 @@ type limit struct {
 
 func TestPageOfLimits(t *testing.T) {
 	code := newConstants(t)
-	body := backticks(limitsIntroduction)
+	body := backticks(limitsIntroduction) + commonSection(t, code)
 	for _, file := range limitFiles(t) {
 		body += limitSection(t, code, file)
 	}
@@ -128,8 +134,29 @@ func limitSection(t *testing.T, code *constants, file string) string {
 		}
 		rows = append(rows, row)
 	}
-	header := []string{"Limit", "Default", "Maximum", "Scope", "Beyond the limit"}
-	return "\n## " + table.Title + "\n" + manual.Table(header, rows)
+	return "\n## " + table.Title + "\n" + manual.Table(limitColumns, rows)
+}
+
+func commonSection(t *testing.T, code *constants) string {
+	var rows [][]string
+	for _, file := range limitFiles(t) {
+		for _, l := range readLimits(t, file).Limits {
+			if l.Common == "" {
+				continue
+			}
+			l.Name = l.Common
+			row, err := l.row(code)
+			if err != nil {
+				t.Errorf("%s: %q: %v", file, l.Name, err)
+			}
+			rows = append(rows, row)
+		}
+	}
+	if len(rows) != commonLimits {
+		t.Errorf("%d rows in tests/manual/limits have the key common, want %d", len(rows), commonLimits)
+	}
+	return "\n## Common limits\n\nYou are most likely to meet these limits. The later sections list all limits by subject.\n" +
+		manual.Table(limitColumns, rows)
 }
 
 func (l limit) row(code *constants) ([]string, error) {

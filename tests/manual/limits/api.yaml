@@ -1,6 +1,7 @@
 title: HTTP API and Redis protocol
 limits:
   - name: Keys, tags, prefixes or members in a batch, or in a command such as `MGET`
+    common: Keys in a batch
     field: limits.max-batch-keys
     scope: request
     beyond: 413 `batch-too-large`, or `ERR batch-too-large` over the Redis protocol

@@ -1,6 +1,7 @@
 title: Tags, prefixes, failing loads and warming
 limits:
   - name: Distinct tags, including inherited ones
+    common: Tags, including inherited ones
     constant: runtime/loader.MaxEntryTags
     scope: entry
     beyond: A loader's result is returned with `detail=degraded` but not cached, and a warning is logged. A put or the fill of a remote lease gets 400 `invalid-tag`.

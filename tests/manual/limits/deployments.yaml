@@ -1,6 +1,7 @@
 title: Deployments and loader logs
 limits:
   - name: Size of an upload
+    common: Size of deployed code
     field: deploy.max-bytes
     constant: host/config.maxModule
     unit: bytes

@@ -1,10 +1,12 @@
 title: Loaders
 limits:
   - name: Duration of a call
+    common: Duration of a loader's call
     field: namespaces.*.loader.limits.timeout
     scope: call
     beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).
   - name: Memory of a JavaScript worker, Wasm instance or plug-in
+    common: Memory of a JavaScript worker, Wasm instance or plug-in
     field: namespaces.*.loader.limits.max-memory
     scope: worker
     beyond: 502 `loader-limit`. Trusted scripts have no such limit.
@@ -17,14 +19,17 @@ limits:
     scope: key
     beyond: 502 `loader-limit`
   - name: HTTP requests
+    common: A loader's HTTP requests
     field: namespaces.*.loader.limits.max-http-requests
     scope: call
     beyond: 502 `loader-limit`. Process plug-ins have no such limit.
   - name: HTTP response bodies together, after decompression
+    common: Size of the HTTP responses that a loader receives
     field: namespaces.*.loader.limits.max-http-bytes
     scope: call
     beyond: 502 `loader-limit`. Process plug-ins have no such limit.
   - name: Loads at once
+    common: Loads at once
     field: namespaces.*.loads.max-concurrent
     scope: namespace on an instance
     beyond: Further loads wait. If the loader sets `max-instances`, that is the default. With an `http` loader, a route's requests count only if you set `max-concurrent`.
@@ -41,6 +46,7 @@ limits:
     scope: load
     beyond: 503 `overloaded`, usually [at once](../guides/capacity.md#when-a-loader-is-overloaded)
   - name: Duration of a load, with its waits and repeated calls
+    common: Duration of a load, with its waits
     field: namespaces.*.loads.timeout
     scope: load
     beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).

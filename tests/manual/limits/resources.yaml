@@ -1,6 +1,7 @@
 title: Resources
 limits:
   - name: Memory for cached values
+    common: Memory for cached values
     field: limits.max-local-bytes
     scope: instance
     beyond: The tenant that holds the most loses entries. The budget can be exceeded by 1/64.

@@ -14,6 +14,7 @@ limits:
     scope: request
     beyond: The request goes to the origin, with the reason `url-too-long`.
   - name: Size of a response that is cached, including its headers
+    common: Size of a response that the proxy caches
     field: limits.max-value-bytes
     scope: entry
     beyond: The response is served but not cached, with the reason `too-large`.
@@ -32,6 +33,7 @@ limits:
     scope: entry
     beyond: The response is served but not cached, with the reason `vary`.
   - name: "Variants of a URL, or with `credentials: key` of a URL and one set of credentials"
+    common: Variants of a URL
     constant: internal/httploader.MaxVariants
     scope: key
     beyond: A new variant is not cached, with the reason `too-many-variants`, until a second request [evicts another](http-variants.md#room-for-variants). Requests with a header that is not known to be harmless have as many more.

@@ -1,18 +1,22 @@
 title: Service and namespaces
 limits:
   - name: Size of a key or a set member
+    common: Size of a key or a set member
     field: limits.max-key-bytes
     scope: key
     beyond: 400 `invalid-key`, or 413 `value-too-large` for a member
   - name: Size of a value
+    common: Size of a value
     field: limits.max-value-bytes
     scope: key
     beyond: 413 `value-too-large`
   - name: Open connections
+    common: Open connections
     field: listen.*.max-connections
     scope: listener
     beyond: New connections wait, and idle ones are closed to make room.
   - name: Keys per second
+    common: Keys per second
     field: namespaces.*.rate-limit.per-second
     scope: namespace on an instance
     beyond: 429 `rate-limited`, once `burst` is used up
@@ -21,6 +25,7 @@ limits:
     scope: request
     beyond: The refusal is sent.
   - name: TTL that a client or loader sets
+    common: TTL that a client or loader sets
     field: namespaces.*.max-ttl
     scope: entry
     beyond: A put gets 400 `invalid-ttl`. The TTL of a loader's result or of a remote lease's fill is shortened.
@@ -33,6 +38,7 @@ limits:
     scope: entry
     beyond: The value is no longer served from memory.
   - name: Duration of a lease
+    common: Duration of a lease
     field: namespaces.*.lease-ttl
     constant: runtime/policy.MaxLeaseTTL
     scope: key

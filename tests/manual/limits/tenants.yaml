@@ -1,6 +1,7 @@
 title: Tenants
 limits:
   - name: Namespaces
+    common: A tenant's namespaces
     field: tenants.plans.*.limits.namespaces
     scope: tenant
     beyond: 422 `invalid-definition`
@@ -45,6 +46,7 @@ limits:
     scope: tenant and instance
     beyond: 502 `loader-limit`
   - name: Default storage quota of a tenant's namespace
+    common: Default storage quota of a tenant's namespace
     value: 256MiB
     source: host/internal/plan/maximums.go
     text: "builtInDefaults = builtIn(`storage: { max-bytes: 256MiB }`)"
