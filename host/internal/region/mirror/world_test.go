@@ -362,3 +362,7 @@ func (s *site) Archived(context.Context, string) ([]usage.Statement, error) {
 	}
 	return nil, nil
 }
+
+func (*site) LastUses(context.Context, string, string) (map[string]time.Time, error) {
+	return nil, nil
+}
