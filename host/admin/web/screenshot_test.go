@@ -41,6 +41,7 @@ func TestScreenshot(t *testing.T) {
 	p.enter("#token", "operator")
 	p.counts("#instances tbody tr", len(instances))
 	p.shows("#charts", "Last 5 minutes")
+	p.shows("#largest-tenants", "checkout") // the last card to load, which changes the height
 	p.size(1440, value[int64](p, `Math.ceil(document.querySelector("main").getBoundingClientRect().bottom) - 16`))
 	if err := os.WriteFile("../../../docs/guides/admin-page.png", small(t, p.picture()), 0o644); err != nil {
 		t.Fatal(err)
