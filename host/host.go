@@ -158,8 +158,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders.SetTrialReserver(h.local.ReserveForTrial)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
 	h.storage = &quota.Monitor{Redis: h.backend.Redis, Log: log}
-	h.usage = usage.New(h.backend.Redis, h.storage, log)
-	h.usage.Tokens = h.catalog
+	h.usage = usage.New(h.backend.Redis, h.storage, h.catalog, log)
 	h.accounts = account.NewBook(account.Options{Terms: h.catalog.Terms, Ledger: h.usage, MaxConnections: h.listeners.MaxConnections,
 		Buffers: resources.Buffers, HasTenants: cfg.Tenants.Enabled()})
 	h.catalog.Subscribe(func(c catalog.Change) {

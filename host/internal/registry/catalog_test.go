@@ -101,7 +101,7 @@ type tenantFixture struct {
 func withTenants(t *testing.T, test func(f tenantFixture)) {
 	c := newCatalog()
 	staged(t, []string{returning("users", "'of the file'")}, func(f fixture) { test(tenantFixture{f, c}) }, func(o *Options) {
-		o.Catalog, o.Usage = c, usage.New(o.Redis, &quota.Monitor{Redis: o.Redis}, o.Log)
+		o.Catalog, o.Usage = c, usage.New(o.Redis, &quota.Monitor{Redis: o.Redis}, nil, o.Log)
 	})
 }
 

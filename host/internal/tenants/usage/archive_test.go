@@ -39,7 +39,7 @@ func (f *fleet) wantFinalReads(want uint64) {
 func TestFinalUsageIncludesWhatIsCountedDuringTheDeletion(t *testing.T) {
 	staged(t, func(f *fleet) {
 		var log strings.Builder
-		a, b := f.start(), New(f, f, slog.New(slog.NewTextHandler(&log, nil)))
+		a, b := f.start(), New(f, f, nil, slog.New(slog.NewTextHandler(&log, nil)))
 		_, readA := open(a, "users")
 		m, readB := open(b, "users")
 		readA()
@@ -84,7 +84,7 @@ func TestBatchBetweenCopyAndDeletionIsArchived(t *testing.T) {
 		read()
 		l.Close()
 		time.Sleep(time.Second)
-		deleter := New(afterArchiving{f, func() { read(); l.Close() }, new(sync.Once)}, f, slog.New(slog.DiscardHandler))
+		deleter := New(afterArchiving{f, func() { read(); l.Close() }, new(sync.Once)}, f, nil, slog.New(slog.DiscardHandler))
 		f.delete(deleter, "id")
 		f.wantFinalReads(2)
 	})

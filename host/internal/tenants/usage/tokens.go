@@ -13,10 +13,10 @@ type Tokens interface {
 }
 
 func (l *Ledger) takeUses() {
-	if l.Tokens == nil {
+	if l.tokens == nil {
 		return
 	}
-	l.Tokens.TakeUses(func(tenant, id, token string, minute time.Time) {
+	l.tokens.TakeUses(func(tenant, id, token string, minute time.Time) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		a := l.accountLocked(tenant, id)

@@ -40,11 +40,9 @@ const (
 
 // Ledger holds what this instance has counted and Redis has not confirmed. It is safe for concurrent use.
 type Ledger struct {
-	// Tokens may be nil. It must be set before the ledger is used.
-	Tokens Tokens
-
 	redis    records.Redis
 	storage  Storage
+	tokens   Tokens // may be nil
 	log      *slog.Logger
 	instance string
 	batches  atomic.Uint64 // the number of the latest batch
@@ -73,9 +71,9 @@ type account struct {
 // hasPending needs Ledger.mu.
 func (a *account) hasPending() bool { return len(a.pending)+len(a.uses) > 0 }
 
-// New returns an empty ledger.
-func New(redis records.Redis, storage Storage, log *slog.Logger) *Ledger {
-	return &Ledger{redis: redis, storage: storage, log: log, instance: rand.Text()[:10], accounts: map[string]*account{}}
+// New returns an empty ledger. Without tokens, it keeps no last uses.
+func New(redis records.Redis, storage Storage, tokens Tokens, log *slog.Logger) *Ledger {
+	return &Ledger{redis: redis, storage: storage, tokens: tokens, log: log, instance: rand.Text()[:10], accounts: map[string]*account{}}
 }
 
 func recordKey(tenant, id string) string { return records.Usage.Key(nsname.Prefix(tenant, id)) }

@@ -54,7 +54,7 @@ func (f *fleet) Stored(_ context.Context, namespaces []string) (stored []quota.S
 	return stored, nil
 }
 
-func (f *fleet) start() *Ledger { return New(f, f, slog.New(slog.DiscardHandler)) }
+func (f *fleet) start() *Ledger { return New(f, f, nil, slog.New(slog.DiscardHandler)) }
 
 func (f *fleet) wantReads(what string, want uint64) {
 	f.Helper()
