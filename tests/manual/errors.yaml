@@ -44,7 +44,7 @@ sections:
         meaning: The token lacks a scope, or only the operator may do this.
       tenant-suspended:
         status: [403]
-        meaning: The operator has [suspended](tenants.md#suspension) the tenant of the token or the route. Nothing was changed.
+        meaning: The operator has [suspended](tenant-removal.md#suspension) the tenant of the token or the route. Nothing was changed.
       cross-origin:
         status: [403]
         meaning: A web page of another origin sent the request. On a route, the origin is not in `cors.origins`.

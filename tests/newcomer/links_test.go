@@ -108,21 +108,10 @@ func TestGuidesStayShort(t *testing.T) {
 	}
 }
 
-// longPages are the pages of the reference that may still have 5,000 words, and no example. Add none.
-var longPages = []string{
-	"diagnosis.md",
-	"loaders-js.md",
-	"monitoring.md",
-	"tenants.md",
-}
-
 // Only prose counts, so that an example never competes with a rule.
 func TestReferencePagesStayShort(t *testing.T) {
+	const limit = 2_000
 	for name, page := range referencePages(t) {
-		limit, isLong := 2_000, slices.Contains(longPages, name)
-		if isLong {
-			limit = 5_000
-		}
 		words := len(word.FindAllString(comment.ReplaceAllString(codeBlock.ReplaceAllString(page, ""), ""), -1))
 		t.Logf("%s has %d words", name, words)
 		if words > limit {
@@ -130,7 +119,7 @@ func TestReferencePagesStayShort(t *testing.T) {
 		}
 		if _, examples, err := examplesOf(page); err != nil {
 			t.Errorf("%s: %v", name, err)
-		} else if examples == 0 && !isLong {
+		} else if examples == 0 {
 			t.Errorf("%s has no tested example", name)
 		}
 	}
