@@ -150,7 +150,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.api, c.Target = a, where
 	c.rejected = rejected
 	c.serve(w, r)
-	if c.detached {
+	if c.detached && !c.SharesHeaders() { // the caller of ServeHTTP may still read them
 		*c = call{}
 		calls.Put(c)
 	}

@@ -20,7 +20,7 @@ import (
 const (
 	longText      = 512 // code units, below which goja's own work is as fast
 	unitsPerMatch = 256 // goja converts about so many in the time that it saves on one match
-	maxProbes     = 256
+	maxProbes     = 1024
 )
 
 // longMatch is a call that matches a regular expression against a long text.

@@ -105,6 +105,10 @@ func TestLoopsOverMatchesDoLinearWork(t *testing.T) {
 			if (!r.exec(texts[i])) break
 			at[i] = r.lastIndex
 		}`,
+		"many texts": `for (const loops = Array.from({ length: 12 }, (_, i) => (text + i).matchAll(/\w+/g)); !loops.map((loop) => loop.next()).pop().done;) {}`,
+		"long texts in between": `for (const r = /(?:\S+\s){30}/g; r.test(text);) {
+			for (let i = 0; i < 10; i++) /\d/.test("x".repeat(600) + i)
+		}`,
 		// goja copies a slice of any other text.
 		"ASCII slices": `for (let rest = text.replace(/[^ -~]/g, "?"); rest;) {
 			rest = rest.slice((/^\d/.exec(rest) ?? rest.match(/^\S+\s/))[0].length + rest.search(/^/))

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"sort"
@@ -13,11 +14,8 @@ import (
 	"github.com/dop251/goja/unistring"
 )
 
-// Limits of a subjectCache. The latest subject stays whatever its length.
-const (
-	maxSubjects     = 8
-	maxSubjectChars = 2 << 20
-)
+// recentSubjects is how many subjects a new text is compared with, to find one that ends with it.
+const recentSubjects = 8
 
 // subject is a string as regexp2 takes it.
 type subject struct {
@@ -113,9 +111,20 @@ func (w window) runes() []rune       { return w.chars[w.firstChar:] }
 func (w window) toChar(unit int) int { return w.charIndex(w.firstUnit+unit) - w.firstChar }
 func (w window) toUnit(char int) int { return w.unitIndex(w.firstChar+char) - w.firstUnit }
 
-// subjectCache has the latest subjects of all patterns in a runtime, the newest first. The garbage collector may
-// take them, so pooled state does not grow by the texts of earlier calls.
-type subjectCache []weak.Pointer[subject]
+// subjectCache has the subjects of all patterns in a runtime. Only the garbage collector removes one, so a loop keeps
+// its subject whatever it matches in between, and pooled state does not grow by the texts of earlier calls.
+type subjectCache struct {
+	byText  map[subjectKey]weak.Pointer[subject]
+	pruneAt int                     // the size of byText at which the collected subjects are removed
+	recent  []weak.Pointer[subject] // the newest first
+}
+
+// subjectKey identifies the whole string of a subject. No other string has its address while that subject exists.
+type subjectKey struct {
+	address uintptr
+	length  int
+	unicode bool
+}
 
 // windowOf converts a string, unless that has been done for it or for a string that ends with it.
 func (c *subjectCache) windowOf(text goja.String, unicode bool) window {
@@ -124,11 +133,15 @@ func (c *subjectCache) windowOf(text goja.String, unicode bool) window {
 	}
 	text.CharAt(0) // flattens a concatenation, whose ToString is then the flat string
 	text = text.ToString().(goja.String)
-	s := c.find(unicode, func(s *subject) bool { return isSameString(s.rest, text) || isSameString(s.whole, text) })
+	key := subjectKey{reflect.ValueOf(text).Pointer(), text.Length(), unicode}
+	s := c.byText[key].Value()
 	if s == nil {
-		if s = c.find(unicode, func(s *subject) bool { return s.endsWith(text) }); s == nil {
+		s = c.findRecent(unicode, func(s *subject) bool { return isSameString(s.rest, text) })
+	}
+	if s == nil {
+		if s = c.findRecent(unicode, func(s *subject) bool { return s.endsWith(text) }); s == nil {
 			s = newSubject(text, unicode)
-			c.add(s)
+			c.add(key, s)
 		}
 		s.rest = text
 	}
@@ -136,25 +149,26 @@ func (c *subjectCache) windowOf(text goja.String, unicode bool) window {
 	return window{s, first, s.charIndex(first)}
 }
 
-// find also moves its result to the front.
-func (c *subjectCache) find(unicode bool, accepts func(*subject) bool) *subject {
-	for i, pointer := range *c {
+// findRecent also moves its result to the front.
+func (c *subjectCache) findRecent(unicode bool, accepts func(*subject) bool) *subject {
+	for i, pointer := range c.recent {
 		if s := pointer.Value(); s != nil && s.unicode == unicode && accepts(s) {
-			copy((*c)[1:], (*c)[:i])
-			(*c)[0] = pointer
+			copy(c.recent[1:], c.recent[:i])
+			c.recent[0] = pointer
 			return s
 		}
 	}
 	return nil
 }
 
-func (c *subjectCache) add(latest *subject) {
-	kept, chars := subjectCache{weak.Make(latest)}, len(latest.chars)
-	for _, pointer := range *c {
-		if s := pointer.Value(); s != nil && len(kept) < maxSubjects && chars+len(s.chars) <= maxSubjectChars {
-			kept = append(kept, pointer)
-			chars += len(s.chars)
-		}
+func (c *subjectCache) add(key subjectKey, s *subject) {
+	if c.byText == nil {
+		c.byText = map[subjectKey]weak.Pointer[subject]{}
 	}
-	*c = kept
+	if len(c.byText) >= c.pruneAt {
+		maps.DeleteFunc(c.byText, func(_ subjectKey, pointer weak.Pointer[subject]) bool { return pointer.Value() == nil })
+		c.pruneAt = 2*len(c.byText) + recentSubjects
+	}
+	c.byText[key] = weak.Make(s)
+	c.recent = slices.Insert(c.recent[:min(len(c.recent), recentSubjects-1)], 0, c.byText[key])
 }

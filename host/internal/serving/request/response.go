@@ -24,6 +24,9 @@ func (f *Frame) SetHeader(backing []string, name, value string) {
 	f.Header()[name] = slices.Clip(values)
 }
 
+// SharesHeaders reports whether the response's header refers to the backing of SetHeader.
+func (f *Frame) SharesHeaders() bool { return f.backed > 0 }
+
 // WriteHeader implements http.ResponseWriter. It has no effect once the response has begun.
 func (f *Frame) WriteHeader(status int) {
 	if f.status != 0 {

@@ -87,12 +87,15 @@ function listenerOptions(options) {
   return options && typeof options === "object" ? options : { capture: options };
 }
 
+/** @param {string} type @param {boolean} capture */
+const listenerKey = (type, capture) => `${capture} ${type}`;
+
 class EventTarget {
   static { fire = (target, event) => { target.#dispatch(event, true); }; }
 
   /** @type {Map<string, Set<Listener>>} by type, in the order of their addition */
   #listeners = new Map();
-  /** @type {Map<Callback | null, Listener[]>} */
+  /** @type {Map<Callback | null, Map<string, Listener>>} by callback and listenerKey */
   #byCallback = new Map();
 
   /**
@@ -108,7 +111,7 @@ class EventTarget {
     const listener = { type: `${type}`, callback, capture: Boolean(capture), once: Boolean(once), passive: Boolean(passive), removed: false, signal };
     if (this.#find(listener.type, callback, listener.capture)) return;
     this.#listeners.set(listener.type, (this.#listeners.get(listener.type) ?? new Set()).add(listener));
-    this.#byCallback.set(callback, this.#byCallback.get(callback)?.concat(listener) ?? [listener]);
+    this.#byCallback.set(callback, (this.#byCallback.get(callback) ?? new Map()).set(listenerKey(listener.type, listener.capture), listener));
     signal?.addEventListener("abort", () => this.#remove(listener));
   }
 
@@ -124,16 +127,16 @@ class EventTarget {
   }
 
   /** @param {string} type @param {Callback | null} callback @param {boolean} capture */
-  #find(type, callback, capture) { return this.#byCallback.get(callback)?.find((l) => l.type === type && l.capture === capture); }
+  #find(type, callback, capture) { return this.#byCallback.get(callback)?.get(listenerKey(type, capture)); }
 
   /** @param {Listener} listener */
   #remove(listener) {
     if (listener.removed) return;
     listener.removed = true;
     this.#listeners.get(listener.type)?.delete(listener);
-    const others = this.#byCallback.get(listener.callback)?.filter((l) => l !== listener);
-    if (others?.length) this.#byCallback.set(listener.callback, others);
-    else this.#byCallback.delete(listener.callback);
+    const ofCallback = this.#byCallback.get(listener.callback);
+    ofCallback?.delete(listenerKey(listener.type, listener.capture));
+    if (ofCallback?.size === 0) this.#byCallback.delete(listener.callback);
   }
 
   /** @param {Event} event */

@@ -27,8 +27,14 @@ const recordOf = (object) => new Map(Object.entries(object).map(([name, value]) 
 /** @param {string} query */
 const parseQuery = (query) => native.parseForm(query[0] === "?" ? query.slice(1) : query);
 
-/** @type {(pairs: Pair[], name: string) => readonly Pair[]} A short query does not install the index. */
-const named = (pairs, name) => pairs.length < 32 ? pairs.filter((pair) => pair[0] === name) : require("./nameindex.cjs").named(pairs, name);
+/** A shorter query does not install the index. */
+const INDEXED_PAIRS = 32;
+
+/** @type {(pairs: Pair[], name: string) => readonly Pair[]} */
+const named = (pairs, name) => pairs.length < INDEXED_PAIRS ? pairs.filter((pair) => pair[0] === name) : require("./nameindex.cjs").named(pairs, name);
+
+/** @type {(pairs: Pair[], name: string) => Pair | undefined} */
+const firstNamed = (pairs, name) => pairs.length < INDEXED_PAIRS ? pairs.find((pair) => pair[0] === name) : named(pairs, name)[0];
 
 /** @type {(params: URLSearchParams, query: string) => void} */
 let resetParams;
@@ -85,7 +91,7 @@ class URLSearchParams {
   }
 
   /** @param {unknown} name */
-  get(name) { return named(this.#pairs, text(name))[0]?.[1] ?? null; }
+  get(name) { return firstNamed(this.#pairs, text(name))?.[1] ?? null; }
 
   /** @param {unknown} name */
   getAll(name) { return named(this.#pairs, text(name)).map((pair) => pair[1]); }
