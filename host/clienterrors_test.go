@@ -189,7 +189,7 @@ func TestWrongRequestsCountForTheirSender(t *testing.T) {
 			"GET /v1/namespaces/bank%2Fusers/keys/1": {"of the tenant shop"},
 			"GET /v1/keys/1":                         {"not-found with the token app"},
 			"DEL users:1":                            {"in users", "forbidden"},
-			"MGET users:1 carts:1":                   {"namespace-not-found", "no namespace carts"},
+			"MGET users:1 carts:1":                   {"namespace-not-found"},
 			"SMEMBERS users:1":                       {"in users", "wrong-type"},
 			"HGET users:1 name":                      {"invalid-request", "unknown command 'HGET'"},
 		} {
@@ -203,6 +203,13 @@ func TestWrongRequestsCountForTheirSender(t *testing.T) {
 			s.expect(s.observers["shop"], says)
 			s.expect(s.observers["bank"])
 			s.expect(narrow)
+		}
+
+		for _, private := range []string{"GET alice-4711:profile", "alice-4711"} { // the start of a key, and a line that is no command
+			s.steadily(func() { command(private) })
+			if got := s.findings(s.observers["shop"]); len(got) != 1 || strings.Contains(got[0], "alice") {
+				t.Errorf("the findings for %s are %q", private, got)
+			}
 		}
 
 		s.steadily(func() { s.send(s.host, "batch", "GET /v1/namespaces/other/keys/1", "") })

@@ -10,17 +10,23 @@ import (
 
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/lazy"
 )
 
 // probes are the commands that client libraries and monitors try, and can do without. session.show counts for AUTH and HELLO.
 var probes = strings.Fields("acl auth client cluster command config debug function hello info latency memory module ping " +
 	"readonly role script sentinel slowlog time")
 
+var commandName = lazy.Regexp(`^[a-z.]{1,24}$`)
+
 // countError counts the error of a command.
 func (k *call) countError(err error) {
 	name := k.cmd.name
 	if unknown, ok := errors.AsType[unknownError](err); ok {
 		name = strings.ToLower(string(unknown))
+		if !commandName().MatchString(name) { // it could be a key or a token
+			err = refusal("ERR unknown command")
+		}
 	}
 	if slices.Contains(probes, name) {
 		return
@@ -34,7 +40,7 @@ func (k *call) countError(err error) {
 	case k.space != nil:
 		who.Namespace = access.NameFor(k.token, k.space.Name)
 	case k.cmd.scope != "" && len(k.args) > 0:
-		who.Namespace = namespaceOf(k.token, k.args[0])
+		who.Namespace, who.NamespaceIsFromKey = namespaceOf(k.token, k.args[0]), true
 	}
 	access.CountError(k.view.Namespaces, who, problemOf(k.ctx, err))
 }

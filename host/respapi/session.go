@@ -112,7 +112,7 @@ func (s *session) Hold(words [][]byte, bytes int64) error {
 			s.full = refusal(textOf(s.conn.Life(), err))
 			who := access.Client{Token: s.client.Token()}
 			if len(words) > 1 {
-				who.Namespace = namespaceOf(who.Token, words[1])
+				who.Namespace, who.NamespaceIsFromKey = namespaceOf(who.Token, words[1]), true
 			}
 			access.CountError(s.view.Namespaces, who, problemOf(s.conn.Life(), err))
 		}

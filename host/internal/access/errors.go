@@ -24,6 +24,8 @@ type Client struct {
 	Credential Credential
 	// Namespace is the name that the client has asked for, or that of a visitor's route. It may be empty.
 	Namespace string
+	// NamespaceIsFromKey means that Namespace is the start of a key, which no finding may quote.
+	NamespaceIsFromKey bool
 	// IsVisitor marks the anonymous client of a route.
 	IsVisitor bool
 }
@@ -87,13 +89,13 @@ func (e *ErrorCounter) count(who Client, p *problem.Problem, class answers.Class
 		}
 	}
 	count.Detail = nsname.Readable(p.Detail, nsname.Parse(scope).Tenant, e.Owners.ID)
-	if p.Code == problem.NoNamespace().Code && namespaceName().MatchString(who.Namespace) {
+	if p.Code == problem.NoNamespace().Code && !who.NamespaceIsFromKey && namespaceName().MatchString(who.Namespace) {
 		count.Detail = "the token sees no namespace " + who.Namespace
 	}
 	e.Counts.Add(scope, count)
 }
 
-// namespaceName keeps other text, such as the start of a key, out of findings.
+// namespaceName keeps other text out of findings.
 var namespaceName = lazy.Regexp(`^[a-z0-9][a-z0-9_.-]{0,63}$`)
 
 // recognize returns the token of a client that has not authenticated, even if it has ended, or nil.

@@ -97,9 +97,13 @@ func (e *examination) findLockout() {
 		return
 	}
 	t := e.trend(notFoundShare)
-	notFound := float64(e.Present.Measures[fleetstats.NotFound]) / max(e.requests, 1)
+	var notFound float64 // as far as the refusals can explain it
+	if l.Hidden {
+		notFound = float64(e.Present.Measures[fleetstats.NotFound]) / max(e.requests, 1)
+	}
 	isRepeated := l.Requests > 1 && time.Since(l.Last) < time.Minute
-	if !t.isWorse && (l.Status != http.StatusUnauthorized || notFound < minCost && !isRepeated) {
+	isUnauthorized := l.Status == http.StatusUnauthorized && (notFound >= minCost || isRepeated)
+	if answersChanged := l.Hidden && t.isWorse; !answersChanged && !isUnauthorized {
 		return
 	}
 	f := Finding{Code: "origin-refuses", Advice: "Check the credentials that it gets.", suspects: ofAny, onset: t.onset}

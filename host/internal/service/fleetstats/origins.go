@@ -65,6 +65,7 @@ func (c *Circumstances) add(other Circumstances) {
 	}
 	if earlier.Origin == latest.Origin {
 		latest.Requests += earlier.Requests
+		latest.Hidden = latest.Hidden || earlier.Hidden
 	}
 	c.Lockout = &latest
 }

@@ -41,6 +41,10 @@ type Local struct {
 func NewLocal(s Settings, log *slog.Logger) *Local {
 	l := &Local{Budget: memshare.New(s.localLimit(false)), log: log}
 	l.settings.Store(&s)
+	if budget := LoaderBudget(); s.LoaderBytes == 0 && budget < available()/3 {
+		log.Info("GOMEMLIMIT lowers the default of limits.max-loader-memory; raise that setting if idle loaders are closed too often",
+			"bytes", budget)
+	}
 	return l
 }
 

@@ -20,6 +20,8 @@ type Lockout struct {
 	Status   int       `json:"status"` // of the last request
 	Requests uint64    `json:"requests"`
 	Last     time.Time `json:"last"`
+	// Hidden means that a load has succeeded after one of those responses, so that the cache may hold its result.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // past is guarded by Meter.mu.
@@ -30,10 +32,12 @@ type past struct {
 	started int64 // Unix nanoseconds at which the first load of a new loader ended
 }
 
+func isRefusal(status int) bool { return status == http.StatusUnauthorized || status == http.StatusForbidden }
+
 // noteStatus takes the status of a response, or a negative outcome.
 func (p *past) noteStatus(origin string, status int) {
 	switch {
-	case status == http.StatusUnauthorized || status == http.StatusForbidden:
+	case isRefusal(status):
 		if p.lockout == nil || p.lockout.Origin != origin {
 			p.lockout = &Lockout{Origin: origin}
 		}
@@ -69,7 +73,8 @@ func (m *Meter) LoaderStarted() bool {
 func (m *Meter) noteCall(last outbound.Response, failed bool) cause.Cause {
 	started := m.starting.Load() && m.starting.Swap(false)
 	hasContent := last.Status/100 == 2 && last.Bytes > 0
-	if !started && !hasContent {
+	hidesRefusal := !failed && isRefusal(last.Status)
+	if !started && !hasContent && !hidesRefusal {
 		return ""
 	}
 	m.mu.Lock()
@@ -77,6 +82,9 @@ func (m *Meter) noteCall(last outbound.Response, failed bool) cause.Cause {
 	p, kind := &m.past, outbound.Response{Origin: last.Origin, MediaType: last.MediaType}
 	if started {
 		p.started = time.Now().UnixNano()
+	}
+	if hidesRefusal && p.lockout != nil {
+		p.lockout.Hidden = true
 	}
 	if !hasContent || slices.Contains(p.usable, kind) {
 		return ""
