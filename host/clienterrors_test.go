@@ -104,17 +104,18 @@ func TestEveryErrorGivesAFindingOnEveryListener(t *testing.T) {
 			})
 			failing := []string{"by-http", "by-resp", "by-route"}
 			var ofOperator [][]string
-			switch class := answers.ClassOf(p.Code); {
-			case slices.Contains(ordinary, p.Code):
+			if slices.Contains(ordinary, p.Code) {
 				failing = nil
-			case class.IsClientsFault(): // a route's visitor is a stranger
-				failing = failing[:2]
 			}
 			for name, observer := range s.observers {
 				var own [][]string
 				if slices.Contains(failing, name) {
-					own = [][]string{{"error in users: 25 of 25 requests (100%) get the error " + p.Code}}
-					ofOperator = append(ofOperator, []string{"error in " + name + "/users", p.Code})
+					severity := "error"
+					if name == "by-route" && answers.ClassOf(p.Code).IsClientsFault() { // anybody can visit a route
+						severity = "warning"
+					}
+					own = [][]string{{severity + " in users: 25 of 25 requests (100%) get the error " + p.Code}}
+					ofOperator = append(ofOperator, []string{severity + " in " + name + "/users", p.Code})
 				}
 				s.expect(observer, own...)
 				s.expectOnly(name)
@@ -246,8 +247,41 @@ func TestStrangersAndOrdinaryAnswersGiveTenantsNoFinding(t *testing.T) {
 		s.expectOnly("shop")
 		s.expect(operatorToken, []string{"warning", "unauthorized with an unknown token", "cannot attribute"})
 		var view fleetstats.View
-		if s.manage("GET fleet", "", &view); len(view.Strangers) != 2 || view.Total.FailedRequests != 0 {
+		if s.manage("GET fleet", "", &view); len(view.Strangers) != 1 || view.Total.FailedRequests != 0 {
 			t.Errorf("the fleet has %+v and %+v", view.Strangers, view.Total)
+		}
+	})
+}
+
+func TestVisitorsWhoAllFailGiveAWarning(t *testing.T) {
+	withTenants(t, "shop bank", func(s *clientStage) {
+		s.manage("PUT tenants/shop", `{"plan": "basic", "namespaces": {"users": {}, "orders": {}},
+			"routes": [{"host": "shop.sites.test", "path": "/1", "namespace": "users"}]}`, nil)
+		proxy, app := s.host.handlers.Proxy(), s.issue("shop", `"name": "app", "scopes": ["read"]`)
+		for _, test := range []struct {
+			visit func()
+			says  []string
+		}{
+			{func() { s.send(proxy, "", "GET http://shop.sites.test/no/such/route", "") }, []string{"warning", "get the error not-found", "visitors"}},
+			{func() {
+				view := &refusingView{View: s.host.registry.View()}
+				view.with.Store(&problem.Problem{Status: problem.StatusGone, Code: "client-gone"})
+				gone := gateway.New(gateway.Options{Router: routes.Router{Tenants: s.host.catalog}, Namespaces: view,
+					Log: slog.New(slog.DiscardHandler), Observe: func(string, int, time.Duration) {}})
+				defer func() { _ = recover() }() // the handler aborts the connection
+				s.send(gone, "", "GET http://shop.sites.test/1", "")
+			}, []string{"warning", "leave before the answer"}},
+		} {
+			s.steadily(test.visit)
+			s.expect(s.observers["shop"], test.says)
+			s.expect(operatorToken, test.says)
+			s.expect(s.observers["bank"])
+
+			s.steadily(func() { // among as many good requests, they are ordinary
+				test.visit()
+				s.send(s.host, app, usersKey, "")
+			})
+			s.expect(operatorToken)
 		}
 	})
 }

@@ -75,7 +75,7 @@ type Host struct {
 	accounts    *account.Book
 	region      *region.Region // nil without a region section
 	registry    *registry.Registry
-	stopSaving  func() // the registry's queues
+	queueSaver  *registry.QueueSaver
 	capacity    *capacity.Monitor
 	replication *replication.Consumers
 	fileNames   *purge.Names
@@ -180,7 +180,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: h.local.Budget,
 		Memory: h.local.Measure, Resources: resources, Invalidations: invalidations, KeyStats: keyStats, Errors: errorCounter,
 		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
-	h.stopSaving = h.registry.SaveQueuesFrom(h.lifecycle.Stopping())
+	h.queueSaver = h.registry.SaveQueuesFrom(h.lifecycle.Stopping())
 	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
@@ -284,7 +284,7 @@ func (h *Host) Close() error {
 	h.deployments.Close()
 	h.member.Stop()
 	err = errors.Join(err, h.ignoreTimeout(h.registry.Close()), h.registry.LostInvalidations())
-	h.stopSaving()
+	h.queueSaver.Stop()
 	h.member.Leave(h.registry.QueueOutcome())
 	h.usage.Close()
 	h.loaders.Close()

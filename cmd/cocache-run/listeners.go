@@ -139,7 +139,7 @@ type sharedAdminAPI struct{ eitherAPI }
 func (s sharedAdminAPI) connect() (*apiClient, error) {
 	c, err := s.eitherAPI.connect()
 	if err == nil && s.forTenant() {
-		c.pathPrefix, c.moreHint = adminListener.pathPrefix, "this command works there only if the operator has set listen.http.tenant-api, and otherwise needs --admin"
+		c.pathPrefix, c.moreHint = adminListener.pathPrefix, "this command works there only if the operator has set listen.http.tenant-api and tenants may use it; otherwise it needs --admin"
 	}
 	return c, err
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/admin/top"
+	"github.com/cocache/cocache/host/config/files"
 )
 
 const allUsageVersion = 1
@@ -38,6 +39,7 @@ type usageRow struct {
 	StoredBytes *int64    `json:"storedBytes,omitempty"`
 	Deleted     bool      `json:"deleted,omitempty"`
 	Period      *counters `json:"period,omitempty"`
+	Incomplete  bool      `json:"incomplete,omitempty"` // Period is too low
 }
 
 // counters are the parts of a tenant's usage that only grow.
@@ -48,15 +50,25 @@ type counters struct {
 	Loads       int64   `json:"loads"`
 	CPUSeconds  float64 `json:"cpuSeconds"`
 	EgressBytes int64   `json:"egressBytes"`
+
+	Since time.Time `json:"since,omitzero"` // when Redis began to keep a total
 }
 
-// since returns false if a counter has fallen.
-func (c counters) since(earlier counters) (counters, bool) {
+// minus returns what has been used after earlier totals. If Redis has lost some of that, it reports false, and returns
+// no usage that may belong to the earlier period.
+func (c counters) minus(earlier counters) (_ counters, isComplete bool) {
+	if !earlier.Since.IsZero() && c.Since.After(earlier.Since) { // the totals have started again
+		c.Since = time.Time{}
+		return c, false
+	}
 	d := counters{
 		Reads: c.Reads - earlier.Reads, Hits: c.Hits - earlier.Hits, Writes: c.Writes - earlier.Writes, Loads: c.Loads - earlier.Loads,
 		CPUSeconds: math.Round((c.CPUSeconds-earlier.CPUSeconds)*1e6) / 1e6, EgressBytes: c.EgressBytes - earlier.EgressBytes,
 	}
-	return d, min(d.Reads, d.Hits, d.Writes, d.Loads, d.EgressBytes) >= 0 && d.CPUSeconds >= 0
+	if min(d.Reads, d.Hits, d.Writes, d.Loads, d.EgressBytes) < 0 || d.CPUSeconds < 0 {
+		return counters{}, false
+	}
+	return d, true
 }
 
 func (u tenantUsage) showAll(ctx context.Context, s *streams, api *apiClient) error {
@@ -125,12 +137,11 @@ func (r *allUsage) addPeriods(ctx context.Context, s *streams, api *apiClient, f
 	}
 	slices.SortStableFunc(r.Tenants, func(a, b usageRow) int { return cmp.Compare(a.Name, b.Name) })
 	for i, t := range r.Tenants {
-		period, ok := t.Total.since(before[t.ID])
-		if !ok { // never charge for usage that may belong to the earlier period
-			_, _ = fmt.Fprintf(s.err, "warning: the usage of tenant %s has fallen, so Redis has lost it; its period counts as 0\n", escapeControls(t.Name))
-			period = counters{}
+		period, isComplete := t.Total.minus(before[t.ID])
+		if !isComplete {
+			_, _ = fmt.Fprintf(s.err, "warning: Redis has lost usage of tenant %s, so the figures for its period are too low\n", escapeControls(t.Name))
 		}
-		r.Tenants[i].Period = &period
+		r.Tenants[i].Period, r.Tenants[i].Incomplete = &period, !isComplete
 	}
 	return nil
 }
@@ -140,7 +151,7 @@ func readAllUsage(file string) (report allUsage, _ error) {
 	if err != nil {
 		return report, err
 	}
-	err = json.Unmarshal(text, &report)
+	err = json.Unmarshal([]byte(files.Text(text)), &report)
 	incomplete := report.Time.IsZero() || report.Tenants == nil || slices.ContainsFunc(report.Tenants, func(t usageRow) bool { return t.Total == nil })
 	if err != nil || incomplete || report.Version != allUsageVersion {
 		return report, fmt.Errorf("%s is not a report of version %d, as tenant usage --json prints it for all tenants", file, allUsageVersion)

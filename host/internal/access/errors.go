@@ -28,12 +28,16 @@ type Client struct {
 	NamespaceIsFromKey bool
 	// IsVisitor marks the anonymous client of a route.
 	IsVisitor bool
+	// TenantHost is the name, which may be a wildcard, under which a tenant owns a visitor's host. It may be empty.
+	TenantHost string
 }
 
 // Owners says from memory which tenants exist.
 type Owners interface {
 	ID(tenant string) string
 	Namespaces(tenant string) (names []string, exists bool)
+	// TenantOfHost returns "" if no tenant has that name in a route.
+	TenantOfHost(host string) string
 	// FormerToken returns a token that a tenant no longer has, or nil. Its Expires is when it ended.
 	FormerToken(digest tenant.Digest) (_ *tenant.Token, revoked bool)
 }
@@ -51,10 +55,14 @@ type ErrorCounter struct {
 
 // CountError counts an error, if the listener's Directory has an ErrorCounter.
 //
-// An error counts for a tenant only if the client has presented a present or former token of that tenant, or if the
-// service has failed a request for one of its namespaces. What anybody else gets wrong counts for the operator alone.
+// An error is a tenant's failure only if the client has presented a present or former token of that tenant, or if the
+// service has failed a request for one of its namespaces. What visitors of its routes can cause at will counts under
+// answers.Visitors. What anybody else gets wrong counts for the operator alone.
 func CountError(from any, who Client, p *problem.Problem) {
 	class := answers.ClassOf(p.Code)
+	if who.IsVisitor && p.Status == problem.StatusGone { // visitors leave when an origin hangs
+		class = answers.OfRequest
+	}
 	if class == answers.Ordinary {
 		return
 	}
@@ -74,6 +82,10 @@ func (e *ErrorCounter) count(who Client, p *problem.Problem, class answers.Class
 		if who.Credential != (Credential{}) {
 			count.Subject = "an unknown token"
 		}
+		e.Counts.Add(scope, count)
+		return
+	case who.IsVisitor && class.IsClientsFault(): // likewise
+		count.Subject = answers.Visitors
 		e.Counts.Add(scope, count)
 		return
 	case p.Limit != "":
@@ -129,8 +141,12 @@ func (e *ErrorCounter) scopeOf(who Client, class answers.Class) string {
 	token, name := who.Token, nsname.Parse(who.Namespace)
 	var storage string
 	switch {
-	case token == nil && !who.IsVisitor, who.IsVisitor && class.IsClientsFault():
+	case token == nil && !who.IsVisitor:
 		return answers.Strangers
+	case who.IsVisitor && who.Namespace == "":
+		if owner := e.Owners.TenantOfHost(who.TenantHost); owner != "" {
+			return nsname.Prefix(owner, e.Owners.ID(owner))
+		}
 	case !who.IsVisitor && token.Tenant != "":
 		id := e.Owners.ID(token.Tenant)
 		if id == "" {

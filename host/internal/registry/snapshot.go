@@ -27,12 +27,24 @@ type queueSnapshot struct {
 	isFinal bool
 }
 
+// QueueSaver owns the goroutine of SaveQueuesFrom.
+type QueueSaver struct {
+	cancel context.CancelFunc
+	saving sync.WaitGroup
+}
+
+// Stop returns when no further snapshot is written.
+func (s *QueueSaver) Stop() {
+	s.cancel()
+	s.saving.Wait()
+}
+
 // SaveQueuesFrom keeps the queues of all namespaces on disk from the moment that stopping ends. The caller must
-// end stopping, close the registry, and then call stop.
-func (r *Registry) SaveQueuesFrom(stopping context.Context) (stop func()) {
+// end stopping, close the registry, and then call Stop.
+func (r *Registry) SaveQueuesFrom(stopping context.Context) *QueueSaver {
 	ctx, cancel := context.WithCancel(context.Background())
-	var saving sync.WaitGroup
-	saving.Go(func() {
+	s := &QueueSaver{cancel: cancel}
+	s.saving.Go(func() {
 		<-stopping.Done()
 		for ; ctx.Err() == nil; wait.Sleep(ctx, snapshotInterval) {
 			for owner := range r.withTenants() {
@@ -42,7 +54,7 @@ func (r *Registry) SaveQueuesFrom(stopping context.Context) (stop func()) {
 			}
 		}
 	})
-	return func() { cancel(); saving.Wait() }
+	return s
 }
 
 // saveQueue replaces the snapshot if the queue has changed, and removes it if the queue is empty.

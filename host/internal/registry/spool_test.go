@@ -79,7 +79,7 @@ func (f restarts) startWith(change func(*config.Config), namespaces ...string) i
 	in.Registry = New(deadline, cfg, o)
 	var stopping context.Context
 	stopping, in.beginShutdown = context.WithCancel(context.Background())
-	stopSaving := in.SaveQueuesFrom(stopping)
+	stopSaving := in.SaveQueuesFrom(stopping).Stop
 	in.exit = sync.OnceFunc(func() {
 		stopSaving()
 		feed.Close()

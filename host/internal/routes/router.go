@@ -48,6 +48,20 @@ func (r Router) Match(host, path string, anyHost bool) (_ *Route, known bool) {
 	return nil, known
 }
 
+// TenantHost returns the normalized host or its wildcard, whichever leads to a tenant's routes, or else "".
+func (r Router) TenantHost(host string) string {
+	for _, name := range [...]string{host, wildcardOf(host)} {
+		switch {
+		case name == "":
+		case r.Configured.hosts()[name] != nil:
+			return ""
+		case r.Tenants != nil && r.Tenants.Routes(name) != nil:
+			return name
+		}
+	}
+	return ""
+}
+
 // ExposesAllLike reports whether every path of a normalized host has a route that ExposesLike the given one.
 func (r Router) ExposesAllLike(host string, like *Route) bool {
 	for _, name := range [...]string{host, wildcardOf(host), ""} {

@@ -131,6 +131,8 @@ type Counters struct {
 	Loads       uint64  `json:"loads"`
 	CPUSeconds  float64 `json:"cpuSeconds"`
 	EgressBytes uint64  `json:"egressBytes"`
+	// Since is when Redis began to keep these totals.
+	Since time.Time `json:"since,omitzero"`
 }
 
 // UsageHistory is the usage of the latest tenant that had a name.

@@ -28,10 +28,12 @@ func testExpiryInMixedFleet(t *testing.T, oldBinary, currentBinary string) {
 // testExpiryInOlderRegion checks that a region without expiries invalidates the tag, and sweeps nothing.
 func testExpiryInOlderRegion(t *testing.T, oldBinary, currentBinary string) {
 	source, follower := startRegions(t, newRegion(t, "eu"), newRegion(t, "us"), currentBinary, oldBinary)
+	const sweeps = `cocache_region_sweeps_total{peer="eu"}`
+	atStart := follower.metric(sweeps) // a region that has no cursor yet sweeps once
 	follower.expect(write("PUT tagged/keys/k", `"stored"`, "Cocache-Tags: t"), write("PUT tagged/keys/kept", `"stored"`, "Cocache-Tags: other"))
 	position := source.expect(write("POST tagged/tags/t/expire", "", "")).Header.Get("Cocache-Position")
 	follower.expect(absent("tagged/keys/k").with("Cocache-Position: "+position), get("tagged/keys/kept", `"stored"`))
-	if sweeps := follower.metric(`cocache_region_sweeps_total{peer="eu"}`); sweeps != 0 {
-		t.Errorf("%v sweeps, want 0", sweeps)
+	if got := follower.metric(sweeps); got != atStart {
+		t.Errorf("%v sweeps, want %v", got, atStart)
 	}
 }

@@ -58,6 +58,8 @@ func (x *exchange) CountError(p *problem.Problem) {
 	who := access.Client{IsVisitor: true}
 	if x.route != nil {
 		who.Namespace = x.route.Namespace
+	} else {
+		who.TenantHost = x.Router.TenantHost(routes.NormalizeHost(x.Request.Host))
 	}
 	access.CountError(x.Namespaces, who, p)
 }

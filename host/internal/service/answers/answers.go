@@ -15,6 +15,10 @@ const (
 	// Strangers is the scope of the requests that belong to nobody. No namespace can have this name.
 	Strangers = "(strangers)"
 
+	// Visitors is the subject of what anybody can cause on a route, such as a request for a wrong path. It is no
+	// failure of the service, but it is an outage if most requests end so.
+	Visitors = "a route's visitors"
+
 	// MaxSubjects limits the counts of one scope. Further ones have only their code.
 	MaxSubjects = 16
 )
@@ -37,7 +41,7 @@ type Counts []Count
 // Add includes a count. It keeps the earlier Detail.
 func (all *Counts) Add(c Count) {
 	matches := func(known Count) bool { return known.Code == c.Code && known.Subject == c.Subject }
-	if len(*all) >= MaxSubjects && !slices.ContainsFunc(*all, matches) {
+	if len(*all) >= MaxSubjects && c.Subject != Visitors && !slices.ContainsFunc(*all, matches) {
 		c.Subject = ""
 	}
 	if i := slices.IndexFunc(*all, matches); i >= 0 {
@@ -47,13 +51,15 @@ func (all *Counts) Add(c Count) {
 	}
 }
 
-// Beyond returns how many of the errors are not among the failures that their namespace has counted.
+// Beyond returns how many of the errors are failures, and not among the failures that their namespace has counted.
 func (all Counts) Beyond(counted uint64) uint64 {
 	var early, late uint64
 	for _, c := range all {
-		if ClassOf(c.Code).ReachesNamespace() {
+		switch {
+		case c.Subject == Visitors:
+		case ClassOf(c.Code).ReachesNamespace():
 			late += c.N
-		} else {
+		default:
 			early += c.N
 		}
 	}

@@ -24,9 +24,9 @@ const (
 
 // classes has every code of docs/reference/errors.md.
 var classes = byCode(map[Class]string{
-	OfService: "draining internal issuer-unavailable namespace-unavailable starting storage-quota-exceeded tenant-suspended tenants-unavailable",
+	OfService: "draining internal issuer-unavailable namespace-unavailable starting tenant-suspended tenants-unavailable",
 	OfNamespace: "join-failed l1-unavailable load-timeout loader-failed loader-limit loader-retry max-lag-exceeded overloaded " +
-		"rate-limited value-corrupt write-failed",
+		"rate-limited storage-quota-exceeded value-corrupt write-failed",
 	// Anybody can cause loop-detected and position-timeout with a header.
 	OfRequest: "batch-too-large invalid-position invalid-prefix invalid-request invalid-tag invalid-ticket invalid-ttl invalid-value " +
 		"invalid-version loop-detected method-not-allowed misdirected-host not-found position-timeout precondition-unsupported " +

@@ -15,6 +15,9 @@ import (
 // minStrangers is higher than minFailures, because anybody can send such requests.
 const minStrangers = 20
 
+// clientGone is the code of a request whose client has left.
+const clientGone = "client-gone"
+
 // requestsFail describes errors among some requests. whose completes "of the requests".
 func (s *Service) requestsFail(c fleetstats.ErrorCount, requests uint64, whose string) Finding {
 	share := ratio(c.Count, requests)
@@ -48,10 +51,33 @@ func isSteady(c fleetstats.ErrorCount, requests uint64) bool {
 	return isNotable(c.Count, requests) || c.LocksOut && c.Count >= minFailures
 }
 
+// visitorsFail warns if most of the requests end in a way that anybody can cause, as after a mistake in a route.
+// The service has not counted those among the given requests, unless they have reached a namespace.
+func (s *Service) visitorsFail(c fleetstats.ErrorCount, requests uint64, whose string) []Finding {
+	requests += c.Count
+	if c.Count < minStrangers || ratio(c.Count, requests) < mostShare {
+		return nil
+	}
+	c.Subject = ""
+	f := s.requestsFail(c, requests, whose)
+	f.Summary += " They come from visitors of routes."
+	f.Advice = "Unless those are scanners, check the routes, their CORS settings, and the hosts that the plan grants."
+	if c.Code == clientGone {
+		f.Summary = fmt.Sprintf("The visitors of %d of %s%s leave before the answer begins.", c.Count, plural(requests, "request"), whose)
+		f.Advice = "Check whether the origin or the loader hangs, or takes longer than visitors wait."
+	}
+	f.Severity = severityWarning
+	return []Finding{f}
+}
+
 // findErrors reports the errors that no finding on a cause has covered.
 func (e *examination) findErrors() {
 	explained := slices.ContainsFunc(e.findings, func(f Finding) bool { return f.Severity == severityError })
 	for _, c := range e.Errors {
+		if c.Subject == answers.Visitors {
+			e.findings = append(e.findings, e.service.visitorsFail(c, e.Traffic.Requests, "")...)
+			continue
+		}
 		ofNamespace := answers.ClassOf(c.Code).ReachesNamespace()
 		if !isSteady(c, e.Traffic.Requests) || ofNamespace && explained {
 			continue
@@ -79,14 +105,17 @@ func (s *Service) unplaced(owner *fleetstats.Tenant) (findings []Finding) {
 		whose = " that belong to the configuration"
 	}
 	for _, c := range owner.Unplaced {
-		if isSteady(c, owner.Traffic.Requests) {
-			if answers.ClassOf(c.Code).ReachesNamespace() {
-				c.Detail = ""
-			}
-			f := s.requestsFail(c, owner.Traffic.Requests, whose)
-			f.ofService = true
-			findings = append(findings, f)
+		if answers.ClassOf(c.Code).ReachesNamespace() {
+			c.Detail = ""
 		}
+		if c.Subject == answers.Visitors {
+			findings = append(findings, s.visitorsFail(c, owner.Traffic.Requests, whose)...)
+		} else if isSteady(c, owner.Traffic.Requests) {
+			findings = append(findings, s.requestsFail(c, owner.Traffic.Requests, whose))
+		}
+	}
+	for i := range findings {
+		findings[i].ofService = true
 	}
 	return findings
 }

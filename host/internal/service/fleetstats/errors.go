@@ -89,7 +89,7 @@ type Tenant struct {
 type tenantSums map[string]*Tenant
 
 func (all tenantSums) add(part *namespaceReport, seconds float64, instance string) {
-	if part.activity == (activity{}) {
+	if part.activity == (activity{}) && part.ErrorCounts == nil {
 		return
 	}
 	name := nsname.Parse(part.Name).Tenant

@@ -78,7 +78,9 @@ func (r *report) errorShares() map[string]float64 {
 		tenant := nsname.Parse(part.Name).Tenant
 		requests[tenant] += part.requests()
 		for _, c := range part.ErrorCounts {
-			errors[[2]string{tenant, c.Code}] += c.N
+			if c.Subject != answers.Visitors {
+				errors[[2]string{tenant, c.Code}] += c.N
+			}
 		}
 	}
 	shares := map[string]float64{}

@@ -179,7 +179,7 @@ func (n *namespaceReport) priority(now time.Time) int {
 	switch {
 	case n.LastError != nil, n.StartError != "", n.Deployment != nil && n.Deployment.Error != "", n.failedRequests()+n.FailedWrites > 0, n.PendingInvalidations+n.OpenCircuits > 0:
 		return 2
-	case n.activity != activity{}, n.Causes != nil, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
+	case n.activity != activity{}, n.Causes != nil, n.ErrorCounts != nil, n.Deployment != nil && now.Sub(n.Deployment.Time) < eventRetention:
 		return 1
 	}
 	return 0

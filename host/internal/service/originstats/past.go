@@ -32,7 +32,9 @@ type past struct {
 	started int64 // Unix nanoseconds at which the first load of a new loader ended
 }
 
-func isRefusal(status int) bool { return status == http.StatusUnauthorized || status == http.StatusForbidden }
+func isRefusal(status int) bool {
+	return status == http.StatusUnauthorized || status == http.StatusForbidden
+}
 
 // noteStatus takes the status of a response, or a negative outcome.
 func (p *past) noteStatus(origin string, status int) {

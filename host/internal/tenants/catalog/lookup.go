@@ -53,6 +53,14 @@ func (c *Catalog) IsCurrent(e *Entry) bool { return c.store.current(e) != nil }
 // OwnerOfHost returns the tenant whose routes name a normalized host or wildcard, or nil.
 func (c *Catalog) OwnerOfHost(host string) *Entry { return c.store.hosts.owner(host) }
 
+// TenantOfHost implements access.Owners.
+func (c *Catalog) TenantOfHost(host string) string {
+	if e := c.store.current(c.OwnerOfHost(host)); e != nil {
+		return e.Name
+	}
+	return ""
+}
+
 // Token implements access.Tenants.
 func (c *Catalog) Token(digest tenant.Digest) *tenant.Token {
 	if !c.serving() {
