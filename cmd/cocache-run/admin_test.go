@@ -71,6 +71,8 @@ func TestCommandsAskTheService(t *testing.T) {
 			"GET namespaces/users/keys/a%2Fb/explain", 0, "next read  Redis: so\nmemory     nothing\nRedis      value, size 9, ttl forever\nlease      instance 01, ttl 1.5s\n", ""},
 		{"explain users --key-b64 AP8", 200, `{"next":"l2","why":"so","l2":{"kind":"value","ttl":3,"refreshIn":1},"pendingInvalidation":true}`,
 			"GET namespaces/users/keys-b64/AP8/explain", 0, "next read  memory: so\nmemory     value, ttl 3s, refresh window starts in 1s\npending", ""},
+		{"explain users a", 200, `{"next":"l2","why":"so","l2":{"kind":"value","ttl":3},"l1":{"state":"value","ttl":60}}`,
+			"GET namespaces/users/keys/a/explain", 0, "memory     value, ttl 3s, after which Redis is asked again\nRedis      value, ttl 60s", ""},
 		{"explain site p", 200, `{"next":"origin","why":"so","notCached":{"reason":"private","meaning":"It is.","remedy":"Do."}}`,
 			"GET namespaces/site/keys/p/explain", 0, "origin: so\nnot cached private: It is.\nremedy     Do.\n", ""},
 		{"explain users --key-b64 = --json", 200, `{"next":"l2"}`, "GET namespaces/users/keys-b64/=/explain", 0, `"next": "l2"`, ""},

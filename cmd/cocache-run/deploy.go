@@ -170,8 +170,9 @@ func (f rolloutFlags) submit(ctx context.Context, io *streams, api *apiClient, n
 	}
 	if d.RollbackTo != nil && !unchanged && !f.DryRun && !f.Invalidate { // printed last, and also if the rollout fails
 		defer func() {
-			_, _ = fmt.Fprintf(io.err, "warning: values that the replaced code loaded remain cached until they expire. To discard them, run:\n  %s\n",
-				f.discardCommand(namespace, d.Version))
+			_, _ = fmt.Fprintf(io.err, "warning: values that the replaced code loaded remain cached until they expire. "+
+				"The restored code is now version %d. To keep that code live and discard those values, run:\n  %s\n",
+				d.Version, f.discardCommand(namespace, d.Version))
 		}()
 	}
 	if f.DryRun {

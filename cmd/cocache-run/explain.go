@@ -127,7 +127,7 @@ func explained(e admin.Explanation) string {
 		text.line("not cached", word(n.OnlyWithCredentials, "only for requests with credentials; ", "")+n.Reason+": "+n.Meaning)
 		text.line("remedy", n.Remedy)
 	}
-	text.line("memory", copied(e.L2)...)
+	text.line("memory", copied(e.L2, e.L1)...)
 	if f := e.Flight; f != nil {
 		text.line("flight", fmt.Sprintf("%d readers waiting", f.Readers), word(f.Loading, "loader running", "loader not started"))
 	}
@@ -171,10 +171,11 @@ func (s *sheet) witnesses(kind string, list *[]admin.ExplainedWitness) {
 		return
 	}
 	for _, w := range *list {
+		state := w.State + word(w.State == "holds", " (not invalidated)", "")
 		if w.Namespace == "" {
-			s.line(kind, "in a namespace that the token may not read", w.State)
+			s.line(kind, "in a namespace that the token may not read", state)
 		} else {
-			s.line(kind, quotedName(w.Tag, w.Key)+" in "+w.Namespace, w.State)
+			s.line(kind, quotedName(w.Tag, w.Key)+" in "+w.Namespace, state)
 		}
 	}
 }
@@ -192,11 +193,15 @@ func quotedName(names ...any) string {
 	return `""`
 }
 
-func copied(c *admin.ExplainedL2) []string {
+func copied(c *admin.ExplainedL2, original admin.ExplainedL1) []string {
 	if c == nil {
 		return []string{"nothing"}
 	}
 	known := append([]string{c.Kind}, held(c.Size, c.Version, c.TTL)...)
+	ownTTL, isLimited := c.TTL.(float64)
+	if ttl, expires := original.TTL.(float64); isLimited && (expires && ttl > ownTTL+1 || original.TTL == "forever") {
+		known = append(known, "after which Redis is asked again")
+	}
 	if c.Degraded {
 		known = append(known, "loaded without Redis")
 	}
