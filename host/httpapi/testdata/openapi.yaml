@@ -85,7 +85,7 @@ operations:
     summary: Invalidate every entry, in Redis and on all instances
     description: |
       Scans Redis, so it counts toward `limits.max-scans-per-minute`. If it fails, the error's `detail` says whether the namespace is invalidated.
-      It is if only the scan that counts the keys has failed.
+      If only the scan that counts the keys has failed, the namespace is invalidated.
     responses:
       "200":
         description: 'How many entries were invalidated, as in `{"invalidated": 12}`'
