@@ -226,14 +226,32 @@ func (i *regionInstance) repaired(peer *region) time.Time {
 func (i *regionInstance) checkFinalState() {
 	for _, namespace := range regionNamespaces {
 		for _, key := range regionKeys {
-			version, ok := i.read(namespace, key, false)
-			if row := namespace + "/" + key; ok && version >= i.invalidated[row] && version != i.source[row] {
-				time.Sleep(time.Second) // it was only expired, and the read has started its renewal
-				version, ok = i.read(namespace, key, false)
+			if namespace == "rows" {
+				i.awaitRenewal(namespace, key)
 			}
+			version, ok := i.read(namespace, key, false)
 			if want := i.source[namespace+"/"+key]; ok && version != want {
 				i.violate("%s still has version %d of %s/%s, not %d", i.name, version, namespace, key, want)
 			}
 		}
+	}
+}
+
+// awaitRenewal waits while a value that was only expired is served in its grace period. A renewal that
+// lost its Redis has left its lease behind, so the next one may have to wait until that has expired.
+func (i *regionInstance) awaitRenewal(namespace, key string) {
+	const (
+		leaseTTL    = 10 * time.Second
+		slowestLoad = time.Second
+	)
+	for _, wait := range []time.Duration{slowestLoad, leaseTTL, slowestLoad} {
+		found, err := i.readers[namespace].Read(ctx, key, cache.Want{})
+		if err != nil || found.Grace == cache.NoGrace {
+			return
+		}
+		if version, _ := strconv.Atoi(found.Value); version < i.invalidated[namespace+"/"+key] {
+			i.violate("%s serves the invalidated version %d of %s/%s in a grace period", i.name, version, namespace, key)
+		}
+		time.Sleep(wait)
 	}
 }
