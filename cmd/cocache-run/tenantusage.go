@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
@@ -152,11 +153,18 @@ func readAllUsage(file string) (report allUsage, _ error) {
 		return report, err
 	}
 	err = json.Unmarshal([]byte(files.Text(text)), &report)
-	incomplete := report.Time.IsZero() || report.Tenants == nil || slices.ContainsFunc(report.Tenants, func(t usageRow) bool { return t.Total == nil })
-	if err != nil || incomplete || report.Version != allUsageVersion {
-		return report, fmt.Errorf("%s is not a report of version %d, as tenant usage --json prints it for all tenants", file, allUsageVersion)
+	switch {
+	case err != nil:
+	case report.Version != allUsageVersion:
+		err = fmt.Errorf("its version is %d, not %d", report.Version, allUsageVersion)
+	case report.Time.IsZero() || report.Tenants == nil:
+		err = errors.New(`it lacks "time" or "tenants"`)
+	case slices.ContainsFunc(report.Tenants, func(t usageRow) bool { return t.Total == nil }):
+		err = errors.New(`a tenant lacks "usage"`)
+	default:
+		return report, nil
 	}
-	return report, nil
+	return report, fmt.Errorf("%s is not a report as tenant usage --json prints it for all tenants: %w", file, err)
 }
 
 // finalUsage returns the totals of a deleted tenant, whose name may be another's by now. It returns nil if they have expired.
