@@ -21,8 +21,11 @@ func TestFailingTenantsAreVisibleWithoutScrolling(t *testing.T) {
 	}
 	t.Parallel()
 	const (
-		broken, revoked, misnamed, suspended = "team-49", "team-37", "team-28", "team-11"
-		height                               = 700
+		broken    = "team-49"
+		revoked   = "team-37"
+		misnamed  = "team-28"
+		suspended = "team-11"
+		height    = 700
 	)
 	chromium, dir := browser(t), t.TempDir()
 	shell := servicetest.Shell{Dir: dir, Env: []string{"REDIS=" + redistest.Start(t).Addr, "XDG_CACHE_HOME=" + dir}}
