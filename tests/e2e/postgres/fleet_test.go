@@ -27,7 +27,7 @@ func TestService(t *testing.T) {
 		"pgbench": testFailures, "standby": testSynchronousStandby, "operations": testOperations, "example": testExample,
 		"max-lag": testMaxLag, "failover": testFailover, "validate": testValidate, "closed namespace": testClosedNamespace,
 		"standby-url": testStandbyURL, "prefix": testPrefixRule, "privileges": testPrivileges,
-		"connections": testTenantConnections, "shared database": testSharedDatabase,
+		"connections": testTenantConnections, "shared database": testSharedDatabase, "suspended tenant": testSuspendedTenant,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -66,6 +66,38 @@ func testClosedNamespace(t *testing.T, binary string) {
 	})
 }
 
+// testSuspendedTenant changes a row while no client of the tenant may read.
+func testSuspendedTenant(t *testing.T, binary string) {
+	f := newFleet(t, binary, fmt.Sprintf(tenantsConfig, sha256.Sum256([]byte("operator"))))
+	f.pg.Exec(t, "create table users (id int primary key, name text); insert into users values (1, 'old'); create publication cocache for table users")
+	p := f.start()
+	change := func(request, body string) {
+		t.Helper()
+		if r := servicetest.Do(t, p.Admin, request, body, operator); r.Status/100 != 2 {
+			t.Fatalf("%s: %d %s", request, r.Status, r.Body)
+		}
+	}
+	read := func() string {
+		return servicetest.Do(t, p.HTTP, "GET /v1/namespaces/shop%2Fusers/keys/1", "", operator).Body
+	}
+	isStored := func() bool {
+		const entry = `local key = redis.call('KEYS', '*shop*users*:1')[1]; return key and redis.call('GET', key) or ''`
+		return strings.Contains(f.redis.Do(t, "EVAL", entry, "0"), "old")
+	}
+	change("PUT /admin/v1/tenants/shop", shopDefinition)
+	f.awaitFirstSweep(t, "shop")
+	servicetest.Eventually(t, "the value is stored", func() bool { return read() == "old" && isStored() })
+
+	change("POST /admin/v1/tenants/shop/suspend", "")
+	if !isStored() {
+		t.Fatal("the suspension has removed the value")
+	}
+	f.pg.Exec(t, "update users set name = 'new'")
+	servicetest.Eventually(t, "the change removes the value", func() bool { return !isStored() })
+	change("POST /admin/v1/tenants/shop/resume", "")
+	servicetest.Eventually(t, "the value is new", func() bool { return read() == "new" })
+}
+
 // awaitFirstSweep waits until a checkpoint covers the rules of a tenant. While it marks their sweep as
 // pending, that sweep can still remove values, and the next process would repeat it.
 func (f *fleet) awaitFirstSweep(t *testing.T, tenant string) {
