@@ -92,7 +92,10 @@ type streak struct {
 // suitsEngine counts a match. The engine is faster once it has converted a text that it compares by address,
 // and a streak in proportion to the text pays for that conversion and for the failure at its end.
 func (s *streak) suitsEngine(regexp *goja.Object, text goja.String) bool {
-	flat := reflect.ValueOf(text.ToString())
+	flat := reflect.ValueOf(text)
+	if flat.Kind() == reflect.Pointer { // for the other kinds, ToString would only allocate
+		flat = reflect.ValueOf(text.ToString())
+	}
 	if object := reflect.ValueOf(regexp).Pointer(); s.regexp != object || s.text != flat.Pointer() {
 		*s = streak{regexp: object, text: flat.Pointer()}
 	}
