@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
@@ -189,6 +190,7 @@ func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {
 		return response
 	} }`, fmt.Sprintf("settings: { origin: %[1]q }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL)))
 	in.expect("GET /page", http.StatusOK, "/page1")
+	time.Sleep(2 * time.Millisecond) // the shortest TTL is 1 ms, and a request before its end bypasses the entry
 	moved.Store(true)
 	servicetest.Eventually(t, "the handler has rejected the redirect", func() bool {
 		in.expect("GET /page", http.StatusOK, "/page1")
