@@ -140,7 +140,11 @@ func (ns *Namespace) figures() (all []Figure) {
 		if f.name == readTime.name && ns.Traffic.Passes > 0 { // which are not timed
 			continue
 		}
-		if t := ns.trend(f); t.isWorse {
+		t := ns.trend(f)
+		if f.name == errorShare.name && ns.Traffic.Refused > 0 { // a refused request never becomes a read
+			t.now = ratio(ns.Traffic.FailedRequests, ns.Traffic.Requests)
+		}
+		if t.isWorse {
 			all = append(all, Figure{f.name, f.text(t.now), f.text(t.before)})
 		} else if t.now > 0 || t.now == 0 && f.name != refusedShare.name { // which only routes count
 			all = append(all, Figure{Name: f.name, Now: f.text(t.now)})

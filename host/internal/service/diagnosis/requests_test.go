@@ -39,3 +39,12 @@ func TestErrorsNameTheirInstanceAndHideKeys(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestFigureOfErrorsIncludesRefusedRequests(t *testing.T) {
+	ns := cacheWith(1000, "")
+	ns.Traffic.Requests, ns.Traffic.FailedRequests, ns.Traffic.Refused = 2000, 1000, 1000
+	got := serviceWith(fleetstats.View{}).Of(ns).Figures
+	if !slices.Contains(got, Figure{Name: "Errors", Now: "50%"}) {
+		t.Error(got)
+	}
+}
