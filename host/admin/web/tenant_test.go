@@ -165,7 +165,7 @@ func (s *tenantSite) observer(t *testing.T) {
 	p.shows("#deployments", "Live")
 	p.enter("#lookup input", "a")
 	p.shows("#lookup", "Next read")
-	p.counts("main button", 1) // Look up
+	p.counts("main button:not(.periods *)", 1) // Look up
 }
 
 func (s *tenantSite) valuesDoNotRun(t *testing.T) {

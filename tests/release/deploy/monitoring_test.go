@@ -138,7 +138,7 @@ var (
 func selections(t *testing.T, file string) (queries []query) {
 	for _, s := range selector.FindAllStringSubmatch(servicetest.ReadFile(t, examples+file), -1) {
 		grouping, metric, matchers := s[1], s[2], s[3]
-		if metric == "cocache_namespace" { // a label
+		if metric == "cocache_namespace" || metric == "cocache_tenant" { // labels
 			continue
 		}
 		queries = append(queries, query{metric, strings.Fields(strings.ReplaceAll(grouping, ",", ""))})

@@ -105,6 +105,7 @@ func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 			servicetest.Do(t, home.Proxy, "GET /", "")
 			servicetest.Do(t, home.Proxy, "GET /limited", "")
 		}
+		servicetest.Do(t, home.HTTP, "PUT /v1/namespaces/shop%2Fproducts/keys/k", "a cache takes no value", "Authorization: Bearer operator")
 		servicetest.Do(t, home.Proxy, "GET /failing", "")
 		servicetest.Do(t, home.Proxy, "GET /refusing", "")
 	}

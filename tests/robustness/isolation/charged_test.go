@@ -46,7 +46,7 @@ func TestOnlyTheTenantLearnsWhichLimitRefusedAVisitor(t *testing.T) {
 
 var batchBodies = map[string]string{
 	"get": `{"keys": ["k"]}`, "invalidate": `{"keys": ["k"]}`, "put": `{"items": [{"key": "k", "value": {"json": 1}}]}`,
-	"invalidate-tags": `{"tags": ["t"]}`, "invalidate-prefixes": `{"prefixes": ["p"]}`,
+	"invalidate-tags": `{"tags": ["t"]}`, "expire-tags": `{"tags": ["t"]}`, "invalidate-prefixes": `{"prefixes": ["p"]}`,
 }
 
 // The routes come from the OpenAPI documents, so that none is left out.
