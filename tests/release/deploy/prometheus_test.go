@@ -86,14 +86,16 @@ func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 	home.AwaitReady(t)
 	link.SetTargets(home.Admin)
 
-	send := func(address, request, body string, headers ...string) {
+	send := func(address, request, body string, headers ...string) string {
 		response := servicetest.Do(t, address, request, body, append(headers, "Authorization: Bearer operator")...)
 		if response.Status >= http.StatusMultipleChoices {
 			t.Fatalf("%s: %d %s", request, response.Status, response.Body)
 		}
+		return response.Body
 	}
 	send(home.Admin, "PUT /admin/v1/tenants/shop", `{"plan": "basic", "namespaces": {"products": {"loader": {"deployable": true}}}}`)
 	send(home.HTTP, "POST /v1/namespaces/shop%2Fproducts/deployments", "export const load = (key) => key", "Content-Type: text/javascript")
+	shop := servicetest.Decode[struct{ Token string }](t, send(home.Admin, "POST /admin/v1/tenants/shop/tokens", "{name: web, scopes: [read]}")).Token
 	round := 0
 	return func() {
 		round++
@@ -105,7 +107,7 @@ func startMonitored(t *testing.T, link *servicetest.Link) (traffic func()) {
 			servicetest.Do(t, home.Proxy, "GET /", "")
 			servicetest.Do(t, home.Proxy, "GET /limited", "")
 		}
-		servicetest.Do(t, home.HTTP, "PUT /v1/namespaces/shop%2Fproducts/keys/k", "a cache takes no value", "Authorization: Bearer operator")
+		servicetest.Do(t, home.HTTP, "GET /v1/namespaces/mistyped/keys/k", "", "Authorization: Bearer "+shop)
 		servicetest.Do(t, home.Proxy, "GET /failing", "")
 		servicetest.Do(t, home.Proxy, "GET /refusing", "")
 	}
