@@ -41,7 +41,7 @@ var fastPaths = []fastPath{
 // recordingOfCauses is no fast path, but a build can do without it in the same way.
 var recordingOfCauses = []fastPath{
 	{file: "host/internal/registry/observer.go", text: "func (o observer) Cause(", without: "func (o observer) unusedCause("},
-	{file: "host/internal/service/originstats/loader.go", text: "return call.Blame(err)", without: "return err"},
+	{file: "host/internal/service/originstats/loader.go", text: "call.Blame(cause.Mark(err, changedType))", without: "cause.Mark(err, changedType)"},
 }
 
 // disabled returns the path of the fast path's file, and the content without it.
