@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,9 +29,14 @@ func TestOurScriptsShareTheState(t *testing.T) {
 		}
 	}
 	tree := os.DirFS("../..")
-	included, err := fs.ReadFile(tree, "lua/include/store-value.lua")
-	if err != nil {
-		t.Fatal(err)
+	withIncludes := func(script string) string {
+		return regexp.MustCompile(`(?m)^-- include \S+$`).ReplaceAllStringFunc(script, func(line string) string {
+			included, err := fs.ReadFile(tree, "lua/include/"+strings.TrimPrefix(line, "-- include "))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return string(included)
+		})
 	}
 	for _, root := range []string{"host", "internal", "lua", "runtime"} {
 		err := fs.WalkDir(tree, root, func(name string, _ fs.DirEntry, err error) error {
@@ -41,7 +47,7 @@ func TestOurScriptsShareTheState(t *testing.T) {
 			source, err := fs.ReadFile(tree, name)
 			switch {
 			case !isGo:
-				script := strings.Replace(string(source), "-- include store-value.lua\n", string(included), 1)
+				script := withIncludes(string(source))
 				check(name, script)
 				check(name, lua.Batch(script))
 			case strings.Contains(string(source), "redis.") && !strings.HasPrefix(name, "internal/redislua/"):
