@@ -38,7 +38,10 @@ var helpGroups = []struct {
 			"cocache-run tenant apply shop shop.yaml",
 		}},
 		{"tenant get", "Print a tenant's definition, tokens and rollout", []string{"cocache-run tenant get shop > shop.json"}},
-		{"tenant usage", "Show a tenant's reads, loads, CPU time and storage", []string{"cocache-run tenant usage shop"}},
+		{"tenant usage", "Show a tenant's reads, loads, CPU time and storage", []string{
+			"cocache-run tenant usage shop",
+			"cocache-run tenant usage --since usage-01-01.json",
+		}},
 		{"tenant wait", "Wait until every region has a tenant's latest change", []string{"cocache-run tenant wait shop --wait 5m"}},
 		{"token issue", "Create a token for a tenant", []string{"cocache-run token issue shop web --scopes read,write"}},
 		{"token revoke", "Revoke a tenant's token", []string{"cocache-run token revoke shop web"}},
@@ -67,7 +70,7 @@ var helpGroups = []struct {
 			"cocache-run invalidate pages --prefix /blog/",
 		}},
 		{"invalidate-tag", "Invalidate the entries that have a tag", []string{"cocache-run invalidate-tag products category:kitchen"}},
-		{"expire-tag", "Renew the entries that have a tag, without making readers wait", []string{"cocache-run expire-tag pages template:article"}},
+		{"expire-tag", "Renew a tag's entries without making readers wait", []string{"cocache-run expire-tag pages template:article"}},
 		{"invalidate-all", "Invalidate every entry of a namespace", []string{
 			"cocache-run invalidate-all users",
 			"cocache-run invalidate-all --all-namespaces",
@@ -105,6 +108,8 @@ var helpGroups = []struct {
 	{"Commands for operators (manage tenants and stored data)", []commandHelp{
 		{"tenant list", "List the tenants", []string{"cocache-run tenant list"}},
 		{"tenant apply-all", "Apply or compare a directory of definitions", []string{"cocache-run tenant apply-all tenants --check"}},
+		{"tenant suspend", "Refuse a tenant's clients, and keep its data", []string{"cocache-run tenant suspend shop"}},
+		{"tenant resume", "End a tenant's suspension", []string{"cocache-run tenant resume shop"}},
 		{"tenant delete", "Delete a tenant with all its data", []string{"cocache-run tenant delete shop --drop-stores carts"}},
 		{"tenant export", "Write a backup of all tenants", []string{"cocache-run tenant export > tenants.backup"}},
 		{"tenant import", "Restore tenants from a backup", []string{"cocache-run tenant import tenants.backup --tenant shop"}},
