@@ -68,7 +68,8 @@ func (c failureCollector) Collect(out chan<- prometheus.Metric) {
 // labelSeparator joins the values of labels. No name has it.
 const labelSeparator = "\x00"
 
-// errorShares returns the share of each tenant's requests with each code.
+// errorShares returns the share of each tenant's requests with each code. It leaves out the mistakes of clients
+// without a token, because anybody could raise an alert with them.
 func (r *report) errorShares() map[string]float64 {
 	requests, errors := map[string]uint64{}, map[[2]string]uint64{}
 	for _, part := range slices.Concat(r.Namespaces, r.Owners) {
@@ -78,7 +79,8 @@ func (r *report) errorShares() map[string]float64 {
 		tenant := nsname.Parse(part.Name).Tenant
 		requests[tenant] += part.requests()
 		for _, c := range part.ErrorCounts {
-			if c.Subject != answers.Visitors {
+			isAnonymousMistake := tenant == "" && c.Subject == "" && answers.ClassOf(c.Code).IsClientsFault()
+			if c.Subject != answers.Visitors && !isAnonymousMistake {
 				errors[[2]string{tenant, c.Code}] += c.N
 			}
 		}
