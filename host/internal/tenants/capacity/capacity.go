@@ -69,6 +69,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	defer scanner.Wait()
 	scanner.Go(func() { m.runScans(ctx) })
 	m.Memory(ctx) // later readings count the evictions since this one
+	m.memory.expire()
 	for {
 		select {
 		case <-ctx.Done():

@@ -102,6 +102,13 @@ func (r *memoryReadings) last() (*Memory, time.Time) {
 	return r.latest, r.readAt
 }
 
+// expire makes the next caller read the servers again.
+func (r *memoryReadings) expire() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.readAt = time.Time{}
+}
+
 // add records the INFO fields of each primary.
 func (r *memoryReadings) add(servers []map[string]string, now time.Time) {
 	r.mu.Lock()
