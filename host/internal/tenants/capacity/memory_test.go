@@ -81,6 +81,19 @@ func TestEvictionsAreRecent(t *testing.T) {
 	})
 }
 
+func TestReadingAtStartupIsNotShown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		redis := &fakeRedis{info: "used_memory:1 maxmemory:0"}
+		m := monitorOf(redis)
+		go m.Run(t.Context())
+		synctest.Wait()
+		redis.info = "used_memory:1 maxmemory:10"
+		if got, _ := m.Memory(t.Context()); got.MaxBytes != 10 {
+			t.Errorf("got %+v, want the present limit", got)
+		}
+	})
+}
+
 func TestMemoryOfACluster(t *testing.T) {
 	primaries := redistest.StartMasters(t, 3, 0).Masters(t)
 	for i, limit := range []string{"300mb", "100mb", "0"} {
