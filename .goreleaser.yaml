@@ -9,7 +9,7 @@ env:
 
 # A release takes its version from the tag. A snapshot has no tag.
 snapshot:
-  version_template: 0.7.0
+  version_template: 0.8.0
 
 # The hooks write to build/, because GoReleaser requires dist/ to be empty after them.
 before:

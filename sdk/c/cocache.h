@@ -1,5 +1,5 @@
 /*
- * cocache SDK 0.7.0: a Wasm loader in one C or C++ function, ABI version 1.
+ * cocache SDK 0.8.0: a Wasm loader in one C or C++ function, ABI version 1.
  *
  * Include it in one source file and define cocache_handle. It needs no C library, and
  * also works with wasi-libc.

@@ -1,4 +1,4 @@
-//! cocache SDK 0.7.0: a Wasm loader in one Rust function, ABI version 1.
+//! cocache SDK 0.8.0: a Wasm loader in one Rust function, ABI version 1.
 //!
 //! Depend on the crate, or copy this file beside your source and say `mod cocache;`.
 //! Then give your function to `cocache::handle!`.

@@ -10,14 +10,14 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// TestReleasedGuides follows the guides of the last two releases with today's binary. A guide starts from its
+// TestReleasedGuides follows the guides of the last three releases with today's binary. A guide starts from its
 // release's example API, and from a project that its release has created.
 func TestReleasedGuides(t *testing.T) {
 	released.OptIn(t)
 	prereq.Program(t, "curl", "install the package curl")
 	bin := filepath.Dir(servicetest.Build(t))
 	examples := map[released.Release]*exampleProject{}
-	for _, release := range released.LastTwo() {
+	for _, release := range released.LastThree() {
 		examples[release] = &exampleProject{source: release.Source(t), binary: release.Binary(t), dir: t.TempDir(), bin: t.TempDir()}
 	}
 	essence := func(_, page string) string {

@@ -12,7 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// TestReleasedScripts runs the scripts of the last two releases, with their examples, against today's binary.
+// TestReleasedScripts runs the scripts of the last three releases, with their examples, against today's binary.
 func TestReleasedScripts(t *testing.T) {
 	released.OptIn(t)
 	essence := func(root, script string) string {

@@ -17,7 +17,7 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// TestBehavior runs the last two releases' scripts and guides, in the packages that can interpret them.
+// TestBehavior runs the last three releases' scripts and guides, in the packages that can interpret them.
 // It is not parallel, because the scripts measure times, and those of a release cannot be made more patient.
 func TestBehavior(t *testing.T) {
 	for pkg, test := range map[string]string{"script": "TestReleasedScripts", "newcomer": "TestReleasedGuides"} {

@@ -43,14 +43,14 @@ func OptIn(t *testing.T) {
 	prereq.OptIn(t, strings.Contains(flag.Lookup("test.run").Value.String(), t.Name()), "-run "+t.Name())
 }
 
-// RunFiles runs a parallel subtest for each file of the last two releases that matches a pattern.
+// RunFiles runs a parallel subtest for each file of the last three releases that matches a pattern.
 //
 // essence returns what decides the result for a file of the source tree at root, or "" if it has nothing to run.
 // A file is left out if a later release has the same essence, or if the working tree has, whose own tests run it.
 func RunFiles(t *testing.T, workingTree, pattern string, essence func(root, content string) string, run func(*testing.T, File)) {
 	excuses := readExcuses(t, pattern)
 	later := []string{workingTree}
-	for _, release := range LastTwo() {
+	for _, release := range LastThree() {
 		root := release.Source(t)
 		names, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil || len(names) == 0 {

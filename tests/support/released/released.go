@@ -45,8 +45,12 @@ func First() Release { return All()[0] }
 // Last returns the newest release.
 func Last() Release { all := All(); return all[len(all)-1] }
 
-// LastTwo returns the newest release and the one before it.
-func LastTwo() []Release { all := All(); return []Release{all[len(all)-1], all[len(all)-2]} }
+// LastThree returns the three newest releases, newest first.
+func LastThree() []Release {
+	all := All()
+	slices.Reverse(all)
+	return all[:3]
+}
 
 // Version returns the release with a version such as "0.2.0". It panics if there is none.
 func Version(version string) Release {
