@@ -11,7 +11,7 @@ in_suite() {
   case $2 in
   runtime/* | lua | tests/conformance | tests/smoke) home=short ;;
   tests/release/compat | tests/release/install | tests/ecosystem/libraries) home=${2##*/} ;;
-  tests/sim | tests/mutation | tests/cluster | tests/sandbox | tests/neighbours | tests/robustness/changes) home=slow ;;
+  tests/sim | tests/mutation | tests/cluster | tests/sandbox | tests/neighbours | tests/robustness/changes | tests/robustness/growth) home=slow ;;
   tests/arch | tests/manual | tests/redistest | tests/sim/checker | tests/support/decoy | tests/support/prereq | tests/wire) ;;
   tests/*) home=system ;;
   host/admin/web | host/internal/replication/cdc | loaders/internal/postgres) home=system ;;         # need a browser or PostgreSQL
