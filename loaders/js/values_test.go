@@ -134,7 +134,7 @@ func TestEncodeRefuses(t *testing.T) {
 		{"string", `ctx.bytes(new Uint8Array([0xff]))`, "UTF-8"}, {"msgpack", `ctx.bytes("")`, "truncated"},
 		{"msgpack", `ctx.bytes(new Uint8Array([0xc1]))`, "0xc1"}, {"msgpack", `ctx.bytes(new Uint8Array([1, 2]))`, "follow"},
 		{"msgpack", `ctx.bytes(new Uint8Array([0xdd, 255, 255, 255, 255]))`, "truncated"},
-		{"msgpack", `ctx.bytes(new Uint8Array(100000).fill(0x91))`, "truncated"},
+		{"msgpack", `ctx.bytes(new Uint8Array(100000).fill(0x91))`, "10000 levels"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.codec+" "+tt.value, func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"reflect"
 
 	"github.com/vmihailenco/msgpack/v5"
+
+	"github.com/cocache/cocache/internal/valuesyntax"
 )
 
 // Codec selects how values are encoded in Redis. It corresponds to the codec
@@ -31,7 +33,7 @@ func newValueCodec[V any](c Codec) (valueCodec[V], error) {
 	case "", JSON:
 		return valueCodec[V]{json.Marshal, json.Unmarshal}, nil
 	case Msgpack:
-		return valueCodec[V]{msgpack.Marshal, msgpack.Unmarshal}, nil
+		return valueCodec[V]{msgpack.Marshal, unmarshalMsgpack}, nil
 	case String, Raw:
 		switch any(new(V)).(type) {
 		case *string:
@@ -42,6 +44,16 @@ func newValueCodec[V any](c Codec) (valueCodec[V], error) {
 		return valueCodec[V]{}, fmt.Errorf("codec %s requires string or []byte values, got %s", c, reflect.TypeFor[V]())
 	}
 	return valueCodec[V]{}, fmt.Errorf("unknown codec %q; use JSON, Msgpack, String or Raw", c)
+}
+
+// unmarshalMsgpack keeps the library's recursion within the stack. Releases before 0.8.0 stored values of any depth.
+func unmarshalMsgpack(data []byte, to any) error {
+	if len(data) > valuesyntax.MaxDepth { // each level takes a byte
+		if err := valuesyntax.CheckMsgpack(data); err != nil {
+			return err
+		}
+	}
+	return msgpack.Unmarshal(data, to)
 }
 
 // verbatim stores values unchanged. V and T must be the same type.

@@ -5,16 +5,15 @@
 package codec
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"mime"
 	"unicode/utf8"
 
+	"github.com/cocache/cocache/internal/valuesyntax"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/policy"
-	"github.com/vmihailenco/msgpack/v5"
 )
 
 // ID is the codec's number in an entry's header.
@@ -55,7 +54,7 @@ func Check(c policy.Codec, value []byte) error {
 			return errors.New("not valid UTF-8")
 		}
 	case policy.Msgpack:
-		return checkMsgpack(value)
+		return valuesyntax.CheckMsgpack(value)
 	}
 	return nil
 }
@@ -65,7 +64,7 @@ func checkJSON(value []byte) error {
 	if !utf8.Valid(value) {
 		return errors.New("not valid UTF-8")
 	}
-	if json.Valid(value) {
+	if valuesyntax.ValidJSON(value) {
 		return nil
 	}
 	var syntax *json.SyntaxError
@@ -74,20 +73,6 @@ func checkJSON(value []byte) error {
 		return fmt.Errorf("not valid JSON: %s at byte %d", syntax.Error(), syntax.Offset)
 	}
 	return errors.New("not valid JSON")
-}
-
-func checkMsgpack(value []byte) error {
-	if len(value) == 0 {
-		return errors.New("not valid msgpack: empty")
-	}
-	r := bytes.NewReader(value)
-	if err := msgpack.NewDecoder(r).Skip(); err != nil {
-		return fmt.Errorf("not valid msgpack: %w", err)
-	}
-	if r.Len() > 0 {
-		return fmt.Errorf("not valid msgpack: %d trailing bytes", r.Len())
-	}
-	return nil
 }
 
 // CheckContentType reports why a writer may not give its value this type; the

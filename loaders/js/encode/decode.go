@@ -11,6 +11,8 @@ import (
 	"github.com/dop251/goja"
 	"github.com/vmihailenco/msgpack/v5"
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
+
+	"github.com/cocache/cocache/internal/valuesyntax"
 )
 
 // MaxJSONDepth is how deep a JSON text may be nested that a script parses.
@@ -72,7 +74,7 @@ func (vs *Values) Decode(b []byte, codec string) (goja.Value, error) {
 	case "string":
 		return vs.NewText(b)
 	case "msgpack":
-		if err := checkMsgpack(b); err != nil {
+		if err := valuesyntax.CheckMsgpack(b); err != nil {
 			return nil, err
 		}
 		d := decoder{vs, msgpack.NewDecoder(bytes.NewReader(b))}

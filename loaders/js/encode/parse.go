@@ -11,7 +11,7 @@ import (
 
 	"github.com/dop251/goja"
 
-	"github.com/cocache/cocache/loaders/internal/jsonsyntax"
+	"github.com/cocache/cocache/internal/valuesyntax"
 )
 
 // ParseJSON implements JSON.parse; more may hold a reviver. Syntax errors and
@@ -81,7 +81,7 @@ type jsonParser struct {
 }
 
 func (p *jsonParser) validate() {
-	if jsonsyntax.Valid(p.text) {
+	if valuesyntax.ValidJSON(p.text) {
 		return
 	}
 	err := json.Unmarshal([]byte(p.text), new(json.RawMessage))

@@ -10,6 +10,10 @@ limits:
     field: limits.max-value-bytes
     scope: key
     beyond: 413 `value-too-large`
+  - name: Nesting of a JSON or msgpack value
+    constant: internal/valuesyntax.MaxDepth
+    scope: key
+    beyond: A put gets 400 `invalid-value`, and a load fails. A deeper msgpack value that is already stored is served, but the Go API does not decode it.
   - name: Open connections
     common: Open connections
     field: listen.*.max-connections

@@ -1,17 +1,18 @@
-// Package jsonsyntax checks JSON texts. A loaded value is checked in the worker and again in the service, and
-// encoding/json makes an indirect call for each byte, so the checks are worth a faster loop.
-package jsonsyntax
+// Package valuesyntax checks that a value is JSON or msgpack. Both checks take linear time and do not recurse.
+// They limit the nesting, so that a value that has passed is safe for a recursive decoder.
+package valuesyntax
 
-// maxDepth is the nesting limit of encoding/json.
-const maxDepth = 10000
+// MaxDepth is the nesting limit of both formats. It is that of encoding/json.
+const MaxDepth = 10000
 
 type text interface{ string | []byte }
 
 // invalid is the position that the skip functions return for a syntax error.
 const invalid = -1
 
-// Valid returns the same result as json.Valid. In particular, it does not check for UTF-8.
-func Valid[T text](s T) bool {
+// ValidJSON returns the same result as json.Valid, which is slower because it makes an indirect call for
+// each byte. In particular, it does not check for UTF-8.
+func ValidJSON[T text](s T) bool {
 	closers := make([]byte, 0, 32) // of the open arrays and objects
 	for i := 0; ; {
 		// An element or member begins here.
@@ -23,7 +24,7 @@ func Valid[T text](s T) bool {
 		i = skipSpace(s, i)
 		if c := at(s, i); c == '[' || c == '{' {
 			closer := c + 2 // in ASCII, for both kinds of bracket
-			if closers = append(closers, closer); len(closers) > maxDepth {
+			if closers = append(closers, closer); len(closers) > MaxDepth {
 				return false
 			}
 			if i = skipSpace(s, i+1); at(s, i) != closer {

@@ -1,4 +1,4 @@
-package jsonsyntax
+package valuesyntax
 
 import (
 	"encoding/json"
@@ -10,8 +10,8 @@ const document = " {\"a\" :\t[1,-0.5e+2 ,10E-3,true,false,null,{},[[ ]],\"\"],\r
 
 func compare(t *testing.T, s string) {
 	t.Helper()
-	if want := json.Valid([]byte(s)); Valid(s) != want || Valid([]byte(s)) != want {
-		t.Fatalf("%.200q: got %v for the string and %v for its bytes, want %v", s, Valid(s), Valid([]byte(s)), want)
+	if want := json.Valid([]byte(s)); ValidJSON(s) != want || ValidJSON([]byte(s)) != want {
+		t.Fatalf("%.200q: got %v for the string and %v for its bytes, want %v", s, ValidJSON(s), ValidJSON([]byte(s)), want)
 	}
 }
 
@@ -42,7 +42,7 @@ func TestAllShortTexts(t *testing.T) {
 }
 
 func TestDepthLimit(t *testing.T) {
-	for _, depth := range []int{maxDepth, maxDepth + 1} {
+	for _, depth := range []int{MaxDepth, MaxDepth + 1} {
 		compare(t, strings.Repeat("[", depth)+strings.Repeat("]", depth))
 		compare(t, strings.Repeat(`{"a":`, depth)+"1"+strings.Repeat("}", depth))
 	}
@@ -56,7 +56,7 @@ func FuzzValid(f *testing.F) {
 func BenchmarkValid(b *testing.B) {
 	const record = `{"id":123456,"name":"User 123456","email":"user123456@example.com","active":true,"tags":["alpha","beta"]}`
 	for name, s := range map[string]string{"records": "[" + strings.Repeat(record+",", 9) + record + "]", "text": `"` + strings.Repeat("x", 1022) + `"`} {
-		for side, valid := range map[string]func([]byte) bool{"cocache": Valid[[]byte], "encoding/json": json.Valid} {
+		for side, valid := range map[string]func([]byte) bool{"cocache": ValidJSON[[]byte], "encoding/json": json.Valid} {
 			b.Run(name+"/"+side, func(b *testing.B) {
 				data := []byte(s)
 				for b.Loop() {
