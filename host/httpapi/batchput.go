@@ -27,7 +27,7 @@ func (c *call) batchPut() *problem.Problem {
 	if refused != nil {
 		return refused
 	}
-	items, refused := c.readPuts()
+	items, refused := c.readPuts(len(sharedTags))
 	if refused != nil {
 		return refused
 	}
@@ -63,19 +63,24 @@ func (c *call) batchPut() *problem.Problem {
 	return nil
 }
 
-func (c *call) readPuts() ([]putItem, *problem.Problem) {
+// readPuts counts the shared tags for each item.
+func (c *call) readPuts(sharedTags int) ([]putItem, *problem.Problem) {
 	d, refused := c.jsonBody()
 	if refused != nil {
 		return nil, refused
 	}
 	var items []putItem
+	var tags tagCount
 	err := d.Object("the body", strictjson.Members{"items": func() error {
 		return d.Array("items", func() error {
 			if err := c.perBatch().oneMore(len(items)); err != nil {
 				return err
 			}
+			if err := tags.add(sharedTags); err != nil {
+				return err
+			}
 			var it putItem
-			err := c.readPut(d, fmt.Sprintf("items[%d]", len(items)), &it)
+			err := c.readPut(d, fmt.Sprintf("items[%d]", len(items)), &it, &tags)
 			items = append(items, it)
 			return err
 		})
@@ -83,7 +88,7 @@ func (c *call) readPuts() ([]putItem, *problem.Problem) {
 	return items, bodyFault(err)
 }
 
-func (c *call) readPut(d strictjson.Document, item string, into *putItem) error {
+func (c *call) readPut(d strictjson.Document, item string, into *putItem, tags *tagCount) error {
 	return d.Object(item, strictjson.Members{
 		"key": func() error { return into.key.Read(d, item+".key") },
 		"value": func() error {
@@ -93,7 +98,7 @@ func (c *call) readPut(d strictjson.Document, item string, into *putItem) error 
 			return nil
 		},
 		"ttl":         func() error { into.ttl = new(string); return d.Text(item+".ttl", into.ttl) },
-		"tags":        func() error { return readTags(d, item+".tags", &into.tags) },
+		"tags":        func() error { return readTags(d, item+".tags", &into.tags, tags) },
 		"contentType": func() error { return d.Text(item+".contentType", &into.contentType) },
 	}, "key", "value")
 }

@@ -21,6 +21,10 @@ import (
 
 const tagsHeader = "Cocache-Tags"
 
+// maxRequestTags limits the tags of all values of a request together, repeated or not. Each takes far more
+// memory and time than its few bytes.
+const maxRequestTags = 100_000
+
 var (
 	invalidateTagOperation  = operation{name: "invalidate-tag", kind: account.Invalidation, does: withTags((*call).invalidateTag)}
 	invalidateTagsOperation = operation{name: "batch-invalidate-tags", kind: account.Invalidation, batch: true, does: withTags((*call).batchInvalidateTags)}
@@ -47,8 +51,11 @@ func (c *call) tags(more ...string) (tags []string, refused *problem.Problem) {
 			if err != nil {
 				return nil, problem.InvalidTag(tagsHeader + " has an invalid percent escape; write a literal % as %25")
 			}
-			if tag != "" { // RFC 9110 requires ignoring empty list elements
-				tags = append(tags, tag)
+			if tag == "" { // RFC 9110 requires ignoring empty list elements
+				continue
+			}
+			if tags = append(tags, tag); len(tags) > maxRequestTags {
+				return nil, problem.InvalidTag(fmt.Sprintf("%s has more than %d tags, counting repeated ones", tagsHeader, maxRequestTags))
 			}
 		}
 	}
@@ -93,9 +100,22 @@ func (c *call) taggedBody(limit int64, over *problem.Problem) (value []byte, tag
 	return value, tags, refused
 }
 
-// readTags reads the tags of a batch item. Their limits are checked with the item.
-func readTags(d strictjson.Document, what string, into *[]string) error {
+// tagCount is the number of tags that a batch has so far.
+type tagCount int
+
+func (n *tagCount) add(more int) error {
+	if *n += tagCount(more); *n > maxRequestTags {
+		return problem.TooLarge("batch-too-large", "the number of tags of all items together", maxRequestTags)
+	}
+	return nil
+}
+
+// readTags reads the tags of a batch item. The limits of one value's tags are checked with the item.
+func readTags(d strictjson.Document, what string, into *[]string, total *tagCount) error {
 	return d.Array(what, func() error {
+		if err := total.add(1); err != nil {
+			return err
+		}
 		var tag jsonform.Name
 		err := tag.Read(d, fmt.Sprintf("%s[%d]", what, len(*into)))
 		*into = append(*into, tag.Bytes)

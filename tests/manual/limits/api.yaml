@@ -9,6 +9,10 @@ limits:
     field: limits.max-batch-bytes
     scope: request
     beyond: 413 `batch-too-large`, or `ERR batch-too-large` over the Redis protocol. In the response to a batch read, the items that do not fit have the status 413.
+  - name: Tags of all values in a request, counting repeated ones, and those of `Cocache-Tags` for each item
+    constant: host/httpapi.maxRequestTags
+    scope: request
+    beyond: 413 `batch-too-large` for a batch, and otherwise 400 `invalid-tag`
   - name: Members of a set
     field: namespaces.*.max-set-members
     scope: key
