@@ -12,6 +12,9 @@ const subsectionFunctions = 1
 // maxShownName bounds the bytes of a function's name in a message.
 const maxShownName = 150
 
+// maxKeptName bounds the bytes of a function's name in the engine, which copies it into each frame of a trace.
+const maxKeptName = 1 << 10
+
 // functionName is an entry of the name section.
 type functionName struct {
 	index uint32
@@ -39,7 +42,8 @@ func (m *module) readNames(r *reader) (names []functionName) {
 			continue
 		}
 		for range part.count(2, "names", functions) {
-			n := functionName{part.u32(), strings.ToValidUTF8(part.name(), "\uFFFD")}
+			index, name := part.u32(), part.name()
+			n := functionName{index, strings.ToValidUTF8(name[:min(len(name), maxKeptName)], "\uFFFD")}
 			if part.err != nil || int64(n.index) >= int64(functions) {
 				return nil
 			}

@@ -15,6 +15,11 @@ limits:
     text: min(max(memory/4, 1<<20), 64<<20)
     scope: call
     beyond: 502 `loader-limit`
+  - name: Length of a function's name in a stack trace
+    constant: loaders/wasm/gate.maxKeptName
+    unit: bytes
+    scope: function
+    beyond: The name is cut.
   - name: Size of a request to an origin, with its body
     constant: loaders/wasm/hostcall.maxFetch
     unit: bytes
