@@ -50,6 +50,20 @@ type FetchRequest struct {
 	Via []string
 }
 
+// maxRequestHead limits a request's method and headers together. The service holds them until the origin answers.
+const maxRequestHead = 64 << 10
+
+// headBytes returns the size of the method and the header lines.
+func (r *FetchRequest) headBytes() int {
+	size := len(r.Method)
+	for name, values := range r.Header {
+		for _, value := range values {
+			size += len(name) + len(": \r\n") + len(value)
+		}
+	}
+	return size
+}
+
 // FetchResponse is a whole response.
 type FetchResponse struct {
 	Status int
@@ -152,6 +166,10 @@ func (b *FetchBudget) finish(ctx context.Context, h *hop, resp FetchResponse) (F
 // prepare handles one request of a load at a time. Parsing cannot be canceled, so
 // many large requests at once would occupy every core beyond the load's deadline.
 func (b *FetchBudget) prepare(ctx context.Context, r FetchRequest) (*hop, sentSecrets, error) {
+	if size := r.headBytes(); size > maxRequestHead {
+		return nil, nil, fmt.Errorf("fetch: %w: the method and headers have %d bytes, but the limit is %s; send large data in the body",
+			ErrBadRequest, size, units.SizeText(maxRequestHead))
+	}
 	b.preparing.Lock()
 	defer b.preparing.Unlock()
 	if err := ctx.Err(); err != nil {

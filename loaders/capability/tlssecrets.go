@@ -39,6 +39,10 @@ func (t TLSSecrets) Names() []string {
 // Check reports what is wrong with the values of the secrets, by name. It accepts that some are missing.
 // If only the client certificate's dates are wrong, the error is ErrCertificateDates.
 func (t TLSSecrets) Check(values map[string]string) error {
+	keyName := cmp.Or(t.Key, t.Cert)
+	if err := readRSAKey(values[keyName]).checkSize(keyName); err != nil {
+		return err
+	}
 	if _, err := t.parse(values); err != nil {
 		return err
 	}
@@ -82,6 +86,12 @@ func (t TLSSecrets) parse(values map[string]string) (id tlsIdentity, err error) 
 		return tlsIdentity{}, fmt.Errorf("secret %s contains no PEM private key", keyName)
 	case chain == nil:
 		return id, nil
+	}
+	// A larger key that is already stored keeps working, if it is quick to parse.
+	if rsa := readRSAKey(key); rsa != nil && rsa.Qinv == nil {
+		if err := rsa.checkSize(keyName); err != nil {
+			return tlsIdentity{}, err
+		}
 	}
 	pair, err := tls.X509KeyPair(pemText(values[t.Cert]), pemText(key))
 	switch {

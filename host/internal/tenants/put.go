@@ -185,9 +185,9 @@ func (m *Manager) applyReusingNames(ctx context.Context, c change) (catalog.Reco
 	return m.apply(ctx, c)
 }
 
-// parse calls read for a JSON or YAML mapping, and returns the errors that read adds to the reader.
-// It takes the turn and the CPU time of the named tenant, whoever has sent the body.
-func (m *Manager) parse(ctx context.Context, tenant string, body []byte, what string, read func(*field.Reader, *document.Node) *problem.Problem) *problem.Problem {
+// inTurn runs work that parses a tenant's input. It takes the turn and the CPU time of the named tenant,
+// whoever has sent the input.
+func (m *Manager) inTurn(ctx context.Context, tenant string, work func() *problem.Problem) *problem.Problem {
 	release, err := m.parsers.Acquire(ctx, tenant)
 	if err != nil {
 		return explainWait(ctx, err)
@@ -198,6 +198,15 @@ func (m *Manager) parse(ctx context.Context, tenant string, body []byte, what st
 		stopwatch.Start()
 		defer func() { m.opts.ChargeCPU(tenant, id, stopwatch.Stop()) }()
 	}
+	return work()
+}
+
+// parse calls read for a JSON or YAML mapping in the tenant's turn, and returns the errors that read adds to the reader.
+func (m *Manager) parse(ctx context.Context, tenant string, body []byte, what string, read func(*field.Reader, *document.Node) *problem.Problem) *problem.Problem {
+	return m.inTurn(ctx, tenant, func() *problem.Problem { return parseMapping(body, what, read) })
+}
+
+func parseMapping(body []byte, what string, read func(*field.Reader, *document.Node) *problem.Problem) *problem.Problem {
 	r := field.NewReader(nil)
 	if root := plan.Parse(body, r.Faults); root != nil && r.IsMapping(root) {
 		if refused := read(r, root); refused != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/region/homeregion"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/loaders/capability"
@@ -24,25 +25,38 @@ func (m *Manager) trySecret(ctx context.Context, tenant, name, value string) *pr
 	if err := m.catalog.Refresh(ctx); err != nil {
 		return explain(err)
 	}
+	var proposed *catalog.Tenant
+	refused := m.inTurn(ctx, tenant, func() (refused *problem.Problem) {
+		proposed, refused = m.previewSecret(cfg, tenant, name, value)
+		return refused
+	})
+	if refused != nil || proposed == nil {
+		return refused
+	}
+	return m.tryLoaders(ctx, tenant, "the secret", proposed)
+}
+
+// previewSecret returns the tenant as it would be with the value, or nil if its definition is invalid anyway.
+func (m *Manager) previewSecret(cfg *config.Config, tenant, name, value string) (*catalog.Tenant, *problem.Problem) {
 	next := m.latest(tenant).Next()
 	m.catalog.SetSecret(&next, name, value)
 	served, servedErr := m.catalog.Peek(cfg, tenant)
 	proposed, err := m.catalog.Preview(cfg, next)
 	if servedErr != nil || err != nil { // a value never makes a definition invalid, so there is nothing to break
-		return nil
+		return nil, nil
 	}
 	if fault := unsendable(served.Namespaces, name, value); fault != "" {
-		return invalid("the secret", []problem.Fault{{Message: fault}})
+		return nil, invalid("the secret", []problem.Fault{{Message: fault}})
 	}
 	for _, ns := range proposed.Namespaces {
 		if ns.Loader == nil || !slices.Contains(ns.Loader.FetchTLS.Secrets.Names(), name) {
 			continue
 		}
 		if err := ns.Loader.CheckTLSSecrets(name); err != nil {
-			return invalid("the secret", []problem.Fault{{Message: fmt.Sprintf("namespace %s uses it in loader.fetch.tls: %s", ns.Name, err)}})
+			return nil, invalid("the secret", []problem.Fault{{Message: fmt.Sprintf("namespace %s uses it in loader.fetch.tls: %s", ns.Name, err)}})
 		}
 	}
-	return m.tryLoaders(ctx, tenant, "the secret", proposed)
+	return proposed, nil
 }
 
 // unsendable says why loaders could not send a secret's new value, or returns "".

@@ -50,6 +50,11 @@ limits:
     field: namespaces.*.loads.timeout
     scope: load
     beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).
+  - name: Size of a request's method and headers, before secrets are filled in
+    constant: loaders/capability.maxRequestHead
+    unit: bytes
+    scope: request
+    beyond: The request fails.
   - name: Length of a URL
     constant: loaders/internal/weburl.maxLength
     unit: bytes
@@ -119,6 +124,10 @@ limits:
     constant: loaders/capability.maxRetryAfter
     scope: secret, namespace and instance
     beyond: The next load that needs a token asks again.
+  - name: Bits of each prime of an RSA key in a secret, which allows RSA-8192
+    constant: loaders/capability.maxRSAPrimeBits
+    scope: secret
+    beyond: The secret is refused. One that is already stored keeps working, unless it lacks the CRT values that OpenSSL and other tools write.
   - name: Window of a zstd response
     constant: loaders/internal/contentcoding.maxZstdWindow
     unit: bytes
