@@ -36,10 +36,11 @@ func Loaded(l loader.Loader) On {
 // however many. Where the pointer leads to null or to nothing there is no right side;
 // anything else is an *Error.
 func Pointer(pointer string) (On, error) {
-	path, err := parse(pointer)
+	names, err := parse(pointer)
 	if err != nil {
 		return nil, fmt.Errorf("JSON pointer %q: %w", pointer, err)
 	}
+	path := stepsOf(names)
 	return func(_ context.Context, left string) (string, bool, error) {
 		found := find(left, path)
 		if found == "" || found == "null" {

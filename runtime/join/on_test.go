@@ -64,12 +64,14 @@ func FuzzPointer(f *testing.F) {
 	f.Add(`{"a":[1,{"b":"x\"]"}],"a":{"b":[true,null,"\u0062"]}}`, "a", "b", "2")
 	f.Add("[ [ ] , 1.5e3 , \"\" ]", "1", "", "")
 	f.Add(`{"a":"\\","b":{}}`, "b", "0", "-")
+	f.Add(`{"a":[{"b":1},[2]],"c":{"a":3},"a":[{"b":[4],"b":5} , 6],"d":7}`, "a", "0", "b")
+	f.Add(`{"a":[[1],[2]],"a":{"1":"x"},"a":8}`, "a", "1", "0")
 	f.Add(`{"a"}`, "a", "a", "a")
 	f.Add(`[}`, "9999999", "", "")
 	f.Fuzz(func(t *testing.T, text, a, b, c string) {
 		path := []string{a, b, c}
 		for depth := range len(path) + 1 {
-			got := find(text, path[:depth])
+			got := find(text, stepsOf(path[:depth]))
 			if !json.Valid([]byte(text)) || !utf8.ValidString(text) || strings.Contains(text, `\u`) && strings.ContainsRune(a+b+c, utf8.RuneError) {
 				continue
 			}

@@ -15,50 +15,70 @@ import (
 
 const blanks = " \t\r\n"
 
+// step is one name of a pointer.
+type step struct {
+	name  string
+	index int // the name as an array's index, which has no leading zeros, or -1
+}
+
+func stepsOf(names []string) []step {
+	steps := make([]step, len(names))
+	for i, name := range names {
+		steps[i] = step{name, -1}
+		if n, err := strconv.Atoi(name); err == nil && strconv.Itoa(n) == name {
+			steps[i].index = n
+		}
+	}
+	return steps
+}
+
 // find is the value that a path leads to, "" when it leads to nothing.
-func find(text string, path []string) string {
-	value := strings.Trim(text, blanks)
-	for _, name := range path {
-		switch {
-		case strings.HasPrefix(value, "{"):
-			value = member(value, name)
-		case strings.HasPrefix(value, "["):
-			value = element(value, name)
-		default:
-			return ""
-		}
-	}
-	return value
+func find(text string, path []step) string {
+	found, _ := descend(strings.TrimLeft(text, blanks), path, false)
+	return found
 }
 
-// member is a value in an object; of several under one name the last, as in
-// encoding/json.
-func member(object, name string) (value string) {
-	for rest := next(object[1:]); strings.HasPrefix(rest, `"`); rest = next(rest) {
-		var quoted, found string
+// descend follows a path into the value that text begins with, and reads each byte once, however long the
+// path is. If the caller needs it, rest is the text after that value.
+func descend(text string, path []step, needsRest bool) (found, rest string) {
+	switch {
+	case len(path) == 0:
+		return cut(text)
+	case strings.HasPrefix(text, "{"):
+		return member(text, path)
+	case strings.HasPrefix(text, "["):
+		return element(text, path, needsRest)
+	}
+	_, rest = cut(text)
+	return "", rest
+}
+
+// member descends into an object. Of several members with one name it takes the last, as encoding/json does.
+func member(object string, path []step) (found, rest string) {
+	for rest = next(object[1:]); strings.HasPrefix(rest, `"`); rest = next(rest) {
+		var quoted string
 		quoted, rest = cut(rest)
-		found, rest = cut(next(rest))
-		if text, ok := unquote(quoted); ok && text == name {
-			value = found
+		if name, ok := unquote(quoted); ok && name == path[0].name {
+			found, rest = descend(next(rest), path[1:], true)
+		} else {
+			_, rest = cut(next(rest))
 		}
 	}
-	return value
+	return found, strings.TrimPrefix(rest, "}")
 }
 
-// element is a value in an array, by its index without leading zeros.
-func element(array, index string) string {
-	n, err := strconv.Atoi(index)
-	if err != nil || n < 0 || strconv.Itoa(n) != index {
-		return ""
-	}
-	for rest := next(array[1:]); rest != "" && rest[0] != ']'; rest = next(rest) {
-		var found string
-		if found, rest = cut(rest); n == 0 {
-			return found
+// element descends into an array.
+func element(array string, path []step, needsRest bool) (found, rest string) {
+	rest = next(array[1:])
+	for i := 0; rest != "" && rest[0] != ']' && (needsRest || i <= path[0].index); i++ {
+		if i == path[0].index {
+			found, rest = descend(rest, path[1:], needsRest)
+		} else {
+			_, rest = cut(rest)
 		}
-		n--
+		rest = next(rest)
 	}
-	return ""
+	return found, strings.TrimPrefix(rest, "]")
 }
 
 // next is text from the next value, name or closing bracket on.
