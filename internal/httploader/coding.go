@@ -33,12 +33,19 @@ func (r *Request) codings() []string {
 // variesByCoding reports whether a response to a client's own Accept-Encoding suits only clients
 // that accept the same codings. It is not ok if codings cannot tell those clients apart.
 func (r *Request) variesByCoding(response http.Header) (varies, ok bool) {
+	var accepted []string // most responses have no coding
 	for name := range httpfield.Members(response["Content-Encoding"]) {
 		name = strings.ToLower(name)
-		if name != identity && !slices.Contains(r.codings(), name) {
+		if name == identity {
+			continue
+		}
+		if accepted == nil {
+			accepted = r.codings()
+		}
+		if !slices.Contains(accepted, name) {
 			return false, false
 		}
-		varies = varies || name != identity
+		varies = true
 	}
 	return varies, true
 }
