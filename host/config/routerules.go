@@ -22,7 +22,8 @@ import (
 	"github.com/cocache/cocache/internal/httploader"
 )
 
-// maxRuleItems limits each list of a route, because every request goes through them.
+// maxRuleItems limits each list of a route, because every request goes through them. It also limits
+// sql.tags, which are built for every row.
 const maxRuleItems = 64
 
 func httpRouteFields(o *httploader.Options) field.Section {

@@ -21,6 +21,9 @@ func (r *reader) sqlLoader(n *document.Node, l *Loader) {
 			l.Databases = []Database{d}
 		}
 	}
+	if r.strict && len(l.SQL.Tags) > maxRuleItems { // stored definitions and configuration files may have more
+		r.FailKey(n.Get("sql", "tags"), "has %d items, but the limit is %d", len(l.SQL.Tags), maxRuleItems)
+	}
 	if key := n.Get("sql", "key"); key != nil && strings.Contains(l.SQL.Key, "{"+sqlloader.KeyName+"}") {
 		r.Fail(key, "must be built from the row's columns, without {%s}", sqlloader.KeyName)
 	}

@@ -53,13 +53,17 @@ func (l *BatchLoader) loadInto(ctx context.Context, reqs []loader.Request, out [
 		longest = max(longest, len(req.Key))
 	}
 	for _, r := range rows {
+		if ctx.Err() != nil {
+			err = l.templatesStopped(ctx)
+			break
+		}
 		if key, ok := l.templates.key.render(nil, r, longest); ok {
 			byKey[key] = append(byKey[key], r)
 		}
 	}
 	for i, req := range reqs {
 		if out[i].Err = err; err == nil {
-			out[i].Result, out[i].Err = l.result(req.Key, byKey[req.Key])
+			out[i].Result, out[i].Err = l.result(ctx, req.Key, byKey[req.Key])
 		}
 	}
 }

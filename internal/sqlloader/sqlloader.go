@@ -110,7 +110,10 @@ func (l *Loader) load(ctx context.Context, key string) (loader.Result, error) {
 	if err != nil {
 		return loader.Result{}, err
 	}
-	return l.result(key, l.templates.rowsOf(key, rows))
+	if rows, err = l.templates.rowsOf(ctx, key, rows); err != nil {
+		return loader.Result{}, l.templatesStopped(ctx)
+	}
+	return l.result(ctx, key, rows)
 }
 
 // otherValueErrors are the SQLSTATE classes besides 22 with which types reject a value: 23 (domains),
@@ -149,12 +152,24 @@ func (l *Loader) query(ctx context.Context, statement string, param []byte) ([]r
 	case err == nil:
 		return parseRows(table, len(l.templates.columns))
 	case !described && errors.Is(context.Cause(ctx), errTimeout):
-		return nil, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.limits.Timeout),
-			Message: "the query or the wait for a connection took too long"}
+		return nil, l.timedOut("the query or the wait for a connection took too long")
 	case described && e.Code == syntaxError && l.lacksPlaceholder():
 		e.Message += "; the placeholder for the key is $1, not ? or a name"
 	}
 	return nil, err
+}
+
+func (l *Loader) timedOut(message string) error {
+	return &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout, Value: units.DurationText(l.limits.Timeout), Message: message}
+}
+
+// templatesStopped is the error if ctx ends while templates are expanded. That takes time in proportion
+// to their size times the number of rows.
+func (l *Loader) templatesStopped(ctx context.Context) error {
+	if errors.Is(context.Cause(ctx), errTimeout) {
+		return l.timedOut("the query and building the keys and tags of its rows took too long")
+	}
+	return ctx.Err()
 }
 
 // syntaxError is a SQLSTATE.
@@ -171,8 +186,12 @@ type unreserved struct{}
 func (unreserved) Reserve(context.Context, int64) error { return nil }
 
 // result builds a key's value from its rows.
-func (l *Loader) result(key string, rows []row) (loader.Result, error) {
-	r := loader.Result{Tags: l.templates.tagsOf(key, rows)}
+func (l *Loader) result(ctx context.Context, key string, rows []row) (loader.Result, error) {
+	tags, err := l.templates.tagsOf(ctx, key, rows)
+	if err != nil {
+		return loader.Result{}, l.templatesStopped(ctx)
+	}
+	r := loader.Result{Tags: tags}
 	switch {
 	case l.spec.Result == List:
 		r.Value = []byte{'['}

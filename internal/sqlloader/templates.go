@@ -2,6 +2,7 @@ package sqlloader
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -38,7 +39,7 @@ func parseTemplates(s Spec) (t templates, err error) {
 		}
 		t.key = &key
 	}
-	for _, text := range s.Tags {
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(s.Tags))) {
 		tag, err := t.add(text)
 		if err != nil {
 			return t, fmt.Errorf("sql.tags: %w", err)
@@ -84,10 +85,10 @@ func (t *template) render(key []byte, r row, limit int) (string, bool) {
 }
 
 // tagsOf returns the distinct tags of a key's rows, and those that need no row. It stops when there
-// are too many for the result to be cached.
-func (t *templates) tagsOf(key string, rows []row) []string {
+// are too many for the result to be cached, or when ctx ends.
+func (t *templates) tagsOf(ctx context.Context, key string, rows []row) ([]string, error) {
 	if len(t.tags) == 0 {
-		return nil
+		return nil, nil
 	}
 	if len(rows) == 0 {
 		rows = []row{{}}
@@ -95,23 +96,30 @@ func (t *templates) tagsOf(key string, rows []row) []string {
 	tags, keyBytes := map[string]bool{}, []byte(key)
 	for _, template := range t.tags {
 		for i := 0; i < len(rows) && len(tags) <= loader.MaxEntryTags; i++ {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
 			if tag, ok := template.render(keyBytes, rows[i], loader.MaxTagBytes); ok && tag != "" {
 				tags[tag] = true
 			}
 		}
 	}
-	return slices.Sorted(maps.Keys(tags))
+	return slices.Sorted(maps.Keys(tags)), nil
 }
 
-// rowsOf drops the rows whose key is spelled differently from the requested one.
-func (t *templates) rowsOf(key string, rows []row) []row {
-	return slices.DeleteFunc(rows, func(r row) bool {
+// rowsOf drops the rows whose key is spelled differently from the requested one. It stops when ctx ends.
+func (t *templates) rowsOf(ctx context.Context, key string, rows []row) (_ []row, err error) {
+	rows = slices.DeleteFunc(rows, func(r row) bool {
+		if err = ctx.Err(); err != nil {
+			return true
+		}
 		if t.key == nil {
 			return string(r.canonicalKey) != key || t.rulesRespell(key, r)
 		}
 		own, ok := t.key.render([]byte(key), r, len(key))
 		return !ok || own != key
 	})
+	return rows, err
 }
 
 // rulesRespell reports whether invalidate-on would invalidate the row only under another spelling of

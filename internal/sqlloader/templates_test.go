@@ -17,7 +17,7 @@ func TestTagsAreNotExpandedBeyondTheLimits(t *testing.T) {
 	for i := range rows {
 		rows[i].columns = [][]byte{[]byte("row " + strconv.Itoa(i))}
 	}
-	if tags := parsed.tagsOf("k", rows); len(tags) != loader.MaxEntryTags+1 || len(tags[1]) != loader.MaxTagBytes+1 {
+	if tags, _ := parsed.tagsOf(t.Context(), "k", rows); len(tags) != loader.MaxEntryTags+1 || len(tags[1]) != loader.MaxTagBytes+1 {
 		t.Errorf("got %d tags, one with %d bytes", len(tags), len(tags[1]))
 	}
 }

@@ -77,3 +77,7 @@ limits:
     unit: bytes
     scope: transaction
     beyond: The tenants concerned get equal shares. Beyond its share, a tenant's changes invalidate whole namespaces.
+  - name: Templates in `sql.tags` of a tenant's new definition
+    constant: host/config.maxRuleItems
+    scope: namespace
+    beyond: 422 `invalid-definition`
