@@ -16,27 +16,47 @@ type Missing struct{}
 // Difference is a place at which two values differ.
 type Difference struct {
 	// Path is a JSON Pointer (RFC 6901). It is empty for the whole value.
-	Path     string
+	Path string
+	// Of a Text, only the first level is decoded.
 	Old, New any
 }
 
-// Compare yields the innermost differences between two values that encoding/json has decoded into an any.
-// It visits members by name and elements by index, both in ascending order.
+// Compare yields the innermost differences between two Texts, or two values that encoding/json has decoded
+// into an any. It visits members by name and elements by index, both in ascending order.
 func Compare(before, after any) iter.Seq[Difference] {
-	return func(yield func(Difference) bool) { walk(nil, before, after, yield) }
+	return func(yield func(Difference) bool) { (&walker{yield: yield}).walk(before, after) }
+}
+
+// Equal reports whether Compare finds no difference.
+func Equal(before, after any) bool {
+	if before, ok := before.(Text); ok {
+		if after, ok := after.(Text); ok && before.text[before.start:] == after.text[after.start:] {
+			return true
+		}
+	}
+	for range Compare(before, after) {
+		return false
+	}
+	return true
 }
 
 var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
-// walk reports whether to continue. It joins a path only for a difference, which keeps deep values cheap.
-func walk(path []string, before, after any, yield func(Difference) bool) bool {
+type walker struct {
+	path  []byte // of the values that are being compared
+	yield func(Difference) bool
+}
+
+// walk reports whether to continue.
+func (w *walker) walk(before, after any) bool {
+	before, after = Open(before), Open(after)
 	switch before := before.(type) {
 	case map[string]any:
 		if after, ok := after.(map[string]any); ok {
 			names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 			slices.Sort(names)
 			for _, name := range slices.Compact(names) {
-				if !walk(append(path, "/", pointerEscapes.Replace(name)), member(before, name), member(after, name), yield) {
+				if !w.descend(pointerEscapes.Replace(name), member(before, name), member(after, name)) {
 					return false
 				}
 			}
@@ -45,14 +65,22 @@ func walk(path []string, before, after any, yield func(Difference) bool) bool {
 	case []any:
 		if after, ok := after.([]any); ok {
 			for i := range max(len(before), len(after)) {
-				if !walk(append(path, "/", strconv.Itoa(i)), element(before, i), element(after, i), yield) {
+				if !w.descend(strconv.Itoa(i), element(before, i), element(after, i)) {
 					return false
 				}
 			}
 			return true
 		}
 	}
-	return reflect.DeepEqual(before, after) || yield(Difference{strings.Join(path, ""), before, after})
+	return reflect.DeepEqual(before, after) || w.yield(Difference{string(w.path), before, after})
+}
+
+func (w *walker) descend(step string, before, after any) bool {
+	parent := len(w.path)
+	w.path = append(append(w.path, '/'), step...)
+	more := w.walk(before, after)
+	w.path = w.path[:parent]
+	return more
 }
 
 func member(object map[string]any, name string) any {

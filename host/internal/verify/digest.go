@@ -3,16 +3,35 @@ package verify
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/json"
-	"strings"
 
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/jsondiff"
+	"github.com/cocache/cocache/internal/valuesyntax"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-const maxDecodedJSON = 1 << 20
+// Larger values are compared byte for byte, because decoding multiplies their size.
+const (
+	maxDecodedJSON    = 1 << 20
+	maxDecodedMsgpack = 64 << 10
+)
+
+// smallValue is the size up to which decoding takes too little memory to need a turn.
+const smallValue = 8 << 10
+
+var decoding = make(chan struct{}, 1)
+
+// AwaitDecoding waits until no other large values are being compared on this instance. size is that of the
+// largest value. Until it calls done, the caller must not wait for anything.
+func AwaitDecoding(size int) (done func()) {
+	if size <= smallValue {
+		return func() {}
+	}
+	decoding <- struct{}{}
+	return func() { <-decoding }
+}
 
 // digest stands for a result, so that a sample of large values needs little memory.
 type digest struct {
@@ -27,56 +46,48 @@ func digestOf(codec policy.Codec, found cache.Lookup) digest {
 	var response httpvalue.Response
 	if found.ContentType == httpvalue.ContentType {
 		response, _ = httpvalue.Parse(found.Value) // the cache has checked it
-		if found.Value = response.Body; !json.Valid([]byte(found.Value)) {
+		found.Value = response.Body
+		if codec != policy.JSON {
 			codec = policy.Raw
 		}
 	}
-	content, err := canonical(codec, found.Value)
-	if err != nil { // no value, or one with an extension that we cannot decode
-		content = []byte(found.Value)
+	defer AwaitDecoding(len(found.Value))()
+	d := digest{kind: found.Kind, status: response.Status}
+	switch value := Comparable(codec, found.Value).(type) {
+	case jsondiff.Text:
+		d.sum = value.Digest()
+	case opaque:
+		d.sum = sha256.Sum256([]byte(value))
 	}
-	return digest{found.Kind, response.Status, sha256.Sum256(content)}
+	return d
 }
 
-// Comparable returns the decoded form of a JSON value. Any other value becomes a text that does not depend
-// on the order of its objects' members.
+// opaque is a value that is compared as a whole. It is unlike any JSON string.
+type opaque string
+
+// Comparable returns a value in a form for jsondiff. That does not depend on the order of its objects'
+// members, which is random in some loaders' languages. It needs AwaitDecoding.
 func Comparable(codec policy.Codec, value string) any {
-	type opaque string // unlike any JSON string
-	if codec == policy.JSON && len(value) <= maxDecodedJSON && json.Valid([]byte(value)) {
-		decoded, _ := decodeJSON(value) // it is valid
-		return decoded
-	}
-	if content, err := canonical(codec, value); codec == policy.Msgpack && err == nil {
-		return opaque(content)
+	switch {
+	case codec == policy.JSON && len(value) <= maxDecodedJSON && valuesyntax.ValidJSON(value):
+		return jsondiff.Index(value)
+	case codec == policy.Msgpack && len(value) <= maxDecodedMsgpack:
+		if sorted, err := sortMsgpack([]byte(value)); err == nil { // it may have an extension that we cannot decode
+			return opaque(sorted)
+		}
 	}
 	return opaque(value)
 }
 
-func decodeJSON(value string) (decoded any, err error) {
-	d := json.NewDecoder(strings.NewReader(value))
-	d.UseNumber()
-	err = d.Decode(&decoded)
-	return decoded, err
-}
-
-// canonical sorts the members of objects, whose order is random in some loaders' languages.
-// Larger values are left as they are, because decoding multiplies their size.
-func canonical(codec policy.Codec, value string) ([]byte, error) {
-	switch {
-	case codec == policy.JSON && len(value) <= maxDecodedJSON:
-		decoded, err := decodeJSON(value)
-		if err != nil {
-			return nil, err
-		}
-		return json.Marshal(decoded)
-	case codec == policy.Msgpack && len(value) <= 64<<10:
-		decoded, err := msgpack.NewDecoder(strings.NewReader(value)).DecodeInterface()
-		if err != nil {
-			return nil, err
-		}
-		var out bytes.Buffer
-		err = msgpack.NewEncoder(&out).SetSortMapKeys(true).Encode(decoded)
-		return out.Bytes(), err
+func sortMsgpack(value []byte) ([]byte, error) {
+	if err := valuesyntax.CheckMsgpack(value); err != nil { // the library recurses
+		return nil, err
 	}
-	return []byte(value), nil
+	decoded, err := msgpack.NewDecoder(bytes.NewReader(value)).DecodeInterface()
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	err = msgpack.NewEncoder(&out).SetSortMapKeys(true).Encode(decoded)
+	return out.Bytes(), err
 }

@@ -85,9 +85,8 @@ limits:
     scope: entry
     beyond: The bytes are compared.
   - name: Size of a msgpack value in which `verify` ignores the order of members
-    value: 64 KiB
-    source: host/internal/verify/digest.go
-    text: policy.Msgpack && len(value) <= 64<<10
+    constant: host/internal/verify.maxDecodedMsgpack
+    unit: bytes
     scope: entry
     beyond: The bytes are compared.
   - name: Namespaces in a report for the admin page, and in a minute of its charts

@@ -21,7 +21,22 @@ const (
 	maxPathBytes = 512
 )
 
-// document has the parts of an answer that are compared, in a form that jsondiff can walk.
+// size is that of the value.
+func (a Answer) size() int {
+	if a.Value == nil {
+		return 0
+	}
+	return len(*a.Value)
+}
+
+// differingParts names the parts in which two answers differ.
+func differingParts(codec policy.Codec, a, b Answer) []string {
+	defer verify.AwaitDecoding(max(a.size(), b.size()))()
+	return differences(a.document(codec), b.document(codec))
+}
+
+// document has the parts of an answer that are compared, in a form that jsondiff can walk. It needs
+// verify.AwaitDecoding.
 func (a Answer) document(codec policy.Codec) map[string]any {
 	headers := map[string]any{"Content-Type": a.ContentType}
 	parts := map[string]any{"status": a.Status, "headers": headers, "tags": a.sortedTags(), "ttl": a.TTL, "version": a.Version}
@@ -51,7 +66,10 @@ func (a Answer) sortedTags() []Bytes {
 
 func losesTags(live, candidate Answer) bool {
 	kept := candidate.sortedTags()
-	return slices.ContainsFunc(live.sortedTags(), func(tag Bytes) bool { return !slices.Contains(kept, tag) })
+	return slices.ContainsFunc(live.sortedTags(), func(tag Bytes) bool {
+		_, isKept := slices.BinarySearch(kept, tag)
+		return !isKept
+	})
 }
 
 // differences names the parts in which two documents differ. Another status makes the other parts meaningless.
@@ -61,7 +79,7 @@ func differences(a, b map[string]any) []string {
 	}
 	parts := []string{"value", "headers", "tags", "ttl", "version"}
 	return slices.DeleteFunc(parts, func(part string) bool {
-		return reflect.DeepEqual(a[part], b[part]) || part == "ttl" && haveNearTTLs(a, b)
+		return jsondiff.Equal(a[part], b[part]) || part == "ttl" && haveNearTTLs(a, b)
 	})
 }
 
@@ -82,7 +100,7 @@ func changesOf(a, b map[string]any) changes {
 		found := changes{}
 		for d := range jsondiff.Compare(a[part], b[part]) {
 			if len(found) == maxChanges || len(d.Path) > maxPathBytes {
-				found = changes{"": {Old: a[part], New: b[part]}}
+				found = changes{"": {Old: jsondiff.Open(a[part]), New: jsondiff.Open(b[part])}}
 				break
 			}
 			found[d.Path] = d

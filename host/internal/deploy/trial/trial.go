@@ -84,7 +84,7 @@ func (r *Report) Try(ctx context.Context, p policy.Policy, candidate loader.Load
 	}
 	if err == nil && r.Live != nil {
 		live, _ := answer(ctx, p, r.Live, key) // a failure is a difference in the status
-		result.Live, result.Differences = new(r.shown(live)), differences(tried.document(p.Codec), live.document(p.Codec))
+		result.Live, result.Differences = new(r.shown(live)), differingParts(p.Codec, tried, live)
 		if losesTags(live, tried) {
 			r.warn("for a tried key, " + lostTagsWarning)
 		}
