@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -94,7 +95,9 @@ func (c *call) readEach(keys []string, want cache.Want) []cache.Item {
 					items[i].Err = cache.TooMuch(most)
 					continue
 				}
-				items[i].Lookup, items[i].Err = c.space.Reader.Read(ctx, keys[i], want)
+				items[i].Lookup, items[i].Err = recovery.Result("read of a batch", func() (cache.Lookup, error) {
+					return c.space.Reader.Read(ctx, keys[i], want)
+				})
 				taken.Add(int64(len(items[i].Lookup.Value)))
 				buffers.Count(ctx, len(items[i].Lookup.Value))
 			}

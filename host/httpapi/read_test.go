@@ -239,6 +239,23 @@ func TestPanic(t *testing.T) {
 	wantProblem(t, ask(handler(f, policy.JSON), request("GET", key, "")), 500, "internal")
 }
 
+// panickingPeeks has a fault for the key "bad".
+type panickingPeeks struct{ *fake }
+
+func (p panickingPeeks) Read(ctx context.Context, key string, w cache.Want) (cache.Lookup, error) {
+	if key == "bad" {
+		panic("boom")
+	}
+	return p.fake.Read(ctx, key, w)
+}
+
+func TestPanicFailsOneItemOfABatch(t *testing.T) {
+	h := servePrefixes(panickingPeeks{&fake{}}, nil)
+	if got := statuses(t, bodyOf(t, post(h, "get", `{"keys":["a","bad","c"],"onlyIfCached":true}`))); got != "404 key-not-found 500 internal 404 key-not-found" {
+		t.Errorf("got %s", got)
+	}
+}
+
 // An invalidation that Redis could not be told yet is accepted, not done.
 func TestDeleteQueued(t *testing.T) {
 	h := handler(&fake{queue: true}, policy.JSON)

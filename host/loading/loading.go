@@ -30,6 +30,7 @@ import (
 	"github.com/cocache/cocache/host/telemetry/logging"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/dryrun"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
@@ -234,7 +235,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec.CPU = s.cpu
 	s.memory = o.reserveMemory(ctx, ns.Code(), how)
 	var err error
-	s.loader, err = loaders.Open(ctx, spec)
+	s.loader, err = recovery.Result("opening of a loader", func() (loaders.Loader, error) { return loaders.Open(ctx, spec) })
 	s.cpu.Excuse()
 	if err != nil {
 		s.memory.release()

@@ -52,7 +52,7 @@ func (s *spool) relay() {
 		if buffer == nil {
 			buffer = make([]byte, relayBytes)
 		}
-		n, err := s.origin.Body.Read(buffer)
+		n, err := s.readOrigin(buffer)
 		s.mu.Lock()
 		if n > relayBytes/2 {
 			s.last.data, buffer, s.spare = buffer[:n], s.spare, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/recovery"
 )
 
 const (
@@ -78,6 +79,11 @@ func (s *spool) run() {
 	s.relay()
 }
 
+// readOrigin runs without the lock. A panic in the code that parses and masks the body ends only this response.
+func (s *spool) readOrigin(into []byte) (int, error) {
+	return recovery.Result("read of a response", func() (int, error) { return s.origin.Body.Read(into) })
+}
+
 // holdLocked sets the memory that the spool may use. It reports false if the budget has no room for more.
 func (s *spool) holdLocked(bytes int) bool {
 	counted := max(bytes-buffers.Uncounted, 0)
@@ -107,7 +113,7 @@ func (s *spool) copy() {
 	for v := &s.value; s.err == nil && s.reason == Cacheable; s.arrived.Broadcast() {
 		free := v.data[len(v.data):cap(v.data)]
 		s.mu.Unlock()
-		n, err := s.origin.Body.Read(free)
+		n, err := s.readOrigin(free)
 		s.mu.Lock()
 		v.data, s.err = v.data[:len(v.data)+n], err
 		switch {

@@ -30,6 +30,7 @@ import (
 
 	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/net/httpfield"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/loaders/internal/masking"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -284,7 +285,14 @@ func (t *tokenSource) start(now time.Time, cause uint64) {
 		defer close(done)
 		ctx, cancel := context.WithTimeout(t.ctx, tokenTimeout)
 		defer cancel()
-		token, failures := t.request(ctx)
+		var token *oauth2.Token
+		var failures []error
+		if err := recovery.Run(nil, "request for an OAuth token", func() error {
+			token, failures = t.request(ctx)
+			return nil
+		}); err != nil {
+			failures = []error{err}
+		}
 		if token != nil && (len(token.AccessToken) < masking.MinCredentialLength || len(token.AccessToken) > maxTokenBytes) {
 			failures = []error{fmt.Errorf("the token has %d bytes, but must have %d to %d", len(token.AccessToken), masking.MinCredentialLength, maxTokenBytes)}
 		}

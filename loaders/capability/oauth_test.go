@@ -340,3 +340,24 @@ func TestPrivateKeyCannotBeSent(t *testing.T) {
 		Secrets: map[string]FetchSecret{"cert": {Value: "-----BEGIN PRIVATE KEY-----\n"}}})
 	_ = mustFail(t, f, FetchRequest{URL: origin + "?key={{secret:cert}}"}, "loader.fetch.tls uses it")
 }
+
+// panicsOnce fails the first request, which is that for a token.
+type panicsOnce struct {
+	http.RoundTripper
+	first sync.Once
+}
+
+func (p *panicsOnce) RoundTrip(r *http.Request) (*http.Response, error) {
+	p.first.Do(func() { panic("a fault of ours") })
+	return p.RoundTripper.RoundTrip(r)
+}
+
+func TestPanicFailsOneTokenRequest(t *testing.T) {
+	inOAuthWorld(t, func(c *FetchConfig) { c.Stub = &panicsOnce{RoundTripper: c.Stub} }, func(w *oauthWorld) {
+		if _, err := w.get("/"); err == nil || !strings.Contains(err.Error(), "internal error") {
+			w.Errorf("got %v", err)
+		}
+		time.Sleep(maxTokenBackoff)
+		w.burst("/", http.StatusOK)
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/stack"
@@ -54,7 +55,7 @@ func detach[T any](ctx context.Context, call func() (T, error)) (T, error) {
 	go func() {
 		defer close(stopped)
 		stack.Grow()
-		outcome.result, outcome.err = call()
+		outcome.result, outcome.err = recovery.Result("trusted script", call)
 	}()
 	select {
 	case <-stopped:

@@ -81,6 +81,7 @@ func Run(t *testing.T, open Opener) {
 	RunWithoutHostCalls(t, open)
 	t.Run("fetch", func(t *testing.T) { testFetch(t, open) })
 	t.Run("figures/fetch", func(t *testing.T) { testFetches(t, open) })
+	t.Run("panicking fetch", func(t *testing.T) { testPanickingFetch(t, open) })
 	t.Run("get", func(t *testing.T) { testGet(t, open) })
 }
 

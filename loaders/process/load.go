@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
@@ -137,7 +138,9 @@ func (b *batch) each(ctx context.Context, loads []*loaderv1.LoadRequest) []loade
 	out := make([]loader.Outcome, len(loads))
 	var calls sync.WaitGroup
 	for i, r := range loads {
-		calls.Go(func() { out[i].Result, out[i].Err = b.load(ctx, r) })
+		calls.Go(func() {
+			out[i].Result, out[i].Err = recovery.Result("call of a plug-in", func() (loader.Result, error) { return b.load(ctx, r) })
+		})
 	}
 	calls.Wait()
 	return out

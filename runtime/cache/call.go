@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/entryrules"
 	"github.com/cocache/cocache/runtime/internal/limiter"
@@ -232,7 +232,7 @@ func (c *Cache) loadAll(ctx context.Context, keys []string, first loader.Request
 
 // guard runs call with a loader's context, which ends after loads.timeout or when Close
 // stops waiting. It converts a panic to a loader error.
-func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) (err error) {
+func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) error {
 	running := &loaderCall{cache: c.core, keys: keys, started: flight.Now(), parent: loaderCallOf(ctx)}
 	if c.tracksInputs(ctx, keys[0]) {
 		running.inputs = new(witness.Inputs)
@@ -242,23 +242,26 @@ func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Cont
 	ctx, cancel := context.WithTimeout(ctx, c.policy.Loads.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.loads, cancel)()
-	defer func() {
-		if p := recover(); p != nil {
-			c.log.Error("loader panicked", "panic", p, "stack", string(debug.Stack()))
-			err = loader.Failf("panic: %v", p)
-		}
-	}()
-	return call(ctx)
+	err := recovery.Run(c.log, "loader", func() error { return call(ctx) })
+	if panicked, ok := err.(*recovery.Error); ok { // a wrapped one is a failure that the loader has described
+		return loader.Failf("panic: %v", panicked.Value)
+	}
+	return err
+}
+
+func (l *load) setValue(res loader.Result) (err error) {
+	if l.adoptsValues && l.callerLoader == nil && !l.usesLoadAll() && !l.coalesces() { // a batch's values may share one buffer
+		l.value, err = l.rules.Adopted(res)
+	} else {
+		l.value, err = l.rules.Loaded(res)
+	}
+	return err
 }
 
 // setResult validates what the loader returned for the key.
 func (l *load) setResult(res loader.Result, inputs *witness.Inputs, err error) {
-	switch {
-	case err != nil:
-	case l.adoptsValues && l.callerLoader == nil && !l.usesLoadAll() && !l.coalesces(): // a batch's values may share one buffer
-		l.value, err = l.rules.Adopted(res)
-	default:
-		l.value, err = l.rules.Loaded(res)
+	if err == nil {
+		err = recovery.Run(l.log, "check of a loaded value", func() error { return l.setValue(res) })
 	}
 	switch {
 	case err == nil:

@@ -18,6 +18,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/target"
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httpvalue"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/entry"
@@ -173,17 +174,24 @@ func Sample(ctx context.Context, in L1, n int) (chosen []string, ofCallers int, 
 }
 
 func each(ctx context.Context, probes []*probe, step func(context.Context, *probe) (outcome, error)) {
-	Each(ctx, probes, workers, func(p *probe) { p.outcome, p.err = step(ctx, p) })
+	Each(ctx, probes, workers, func(p *probe) { p.outcome, p.err = step(ctx, p) }, func(p *probe, err error) { p.err = err })
 }
 
 // Each calls step for several items at once, and waits for the calls. It stops handing out items when ctx ends.
-func Each[T any](ctx context.Context, items []T, maxConcurrent int, step func(T)) {
+// If step panics, panicked gets the item on the same goroutine.
+func Each[T any](ctx context.Context, items []T, maxConcurrent int, step func(T), panicked func(T, error)) {
 	next := make(chan T)
 	var running sync.WaitGroup
 	for range min(workers, maxConcurrent) {
 		running.Go(func() {
 			for item := range next {
-				step(item)
+				err := recovery.Run(nil, "comparison", func() error {
+					step(item)
+					return nil
+				})
+				if err != nil {
+					panicked(item, err)
+				}
 			}
 		})
 	}

@@ -222,3 +222,23 @@ func TestRepairCoversKeysThatAreNotListed(t *testing.T) {
 		}
 	})
 }
+
+// panicking has a fault for the key "bad".
+type panicking struct{ *cache.Cache }
+
+func (p panicking) LoadUncached(ctx context.Context, key string) (cache.Lookup, error) {
+	if key == "bad" {
+		panic("a fault of ours")
+	}
+	return p.Cache.LoadUncached(ctx, key)
+}
+
+func TestPanicFailsOneKey(t *testing.T) {
+	inBubble(t, policy.JSON, func(n *namespace) {
+		n.cached("1", "a", "bad", "c")
+		report, err := verify.Run(n.Context(), panicking{n.cache}, n.l1, options)
+		if err != nil || report.Fresh != 2 || report.Failed != 1 {
+			n.Errorf("got %+v, %v", report, err)
+		}
+	})
+}

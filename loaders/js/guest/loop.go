@@ -7,6 +7,7 @@ import (
 
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -47,7 +48,10 @@ func (r *run) async(work func(ctx context.Context) (finish func() (goja.Value, e
 	c, frame := r.callState, r.asyncContext.frame()
 	c.pending++
 	c.wg.Go(func() {
-		finish := work(c.ctx)
+		finish, err := recovery.Result("request of a script", func() (func() (goja.Value, error), error) { return work(c.ctx), nil })
+		if err != nil {
+			finish = func() (goja.Value, error) { return nil, err }
+		}
 		select {
 		case c.done <- func() error { return r.finish(finish, frame, resolve, reject) }:
 		case <-c.ctx.Done():

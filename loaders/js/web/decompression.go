@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/dop251/goja"
+
+	"github.com/cocache/cocache/internal/recovery"
 )
 
 // decompressedChunk limits the output of one read, so that a script can be
@@ -109,7 +111,8 @@ func (d *decompressor) run(ctx context.Context, measure func() (stop func())) {
 	defer close(d.chunks)
 	d.callDone, d.measure, d.stopMeasure = ctx.Done(), measure, measure()
 	defer func() { d.stopMeasure() }()
-	if d.err = d.decode(); d.stopped {
+	d.err = recovery.Run(nil, "decompression", d.decode)
+	if d.stopped {
 		d.err = errAbandoned
 	}
 }

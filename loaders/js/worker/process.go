@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/net/rawsocket"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -157,7 +158,7 @@ func launch(command []string) (*Process, error) {
 		return nil, errors.Join(err, ours.Close())
 	}
 	p.wg.Go(p.write)
-	p.wg.Go(func() { p.fail(p.receive()) })
+	p.wg.Go(func() { p.fail(recovery.Run(nil, "message of a worker", p.receive)) })
 	return p, nil
 }
 
@@ -325,7 +326,8 @@ func (p *Process) fail(err error) {
 	maxMemory, starting := p.maxMemory, p.nextID == 0
 	p.mu.Unlock()
 	p.reap()
-	expected, malformed := p.killed.Load(), errors.Is(err, wire.ErrMessage)
+	expected := p.killed.Load()
+	malformed := errors.Is(err, wire.ErrMessage) || errors.As(err, new(*recovery.Error))
 	if !malformed {
 		select {
 		case <-p.exited:

@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
 	"github.com/cocache/cocache/runtime/loader"
@@ -124,7 +125,12 @@ func (p *Process) answer(c *call, slots chan struct{}, id uint64, perform func(c
 	c.users.Go(func() {
 		stack.Grow()
 		r := &wire.Reply{ID: id}
-		perform(ctx, r)
+		if err := recovery.Run(nil, "request of a script", func() error {
+			perform(ctx, r)
+			return nil
+		}); err != nil {
+			*r = wire.Reply{ID: id, Err: err}
+		}
 		if q, ok := c.host.(queue); ok && q.IsQueued() {
 			r.Queued = true
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
@@ -145,7 +146,7 @@ func (c *Call) startFetch(req capability.FetchRequest, reserved int64) int32 {
 	c.handles.running.Go(func() {
 		defer wakeup.send()
 		defer close(x.done)
-		resp, err := budget.Do(ctx, req)
+		resp, err := recovery.Result("request of a module", func() (capability.FetchResponse, error) { return budget.Do(ctx, req) })
 		x.info, x.rest, x.err = fetchInfo(resp), resp.Body, err
 		x.trailers = headerLines(resp.Trailer)
 		x.details = "status-text: " + resp.StatusText + "\nproto: " + resp.Proto +

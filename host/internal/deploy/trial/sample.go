@@ -79,6 +79,8 @@ func (r *Report) RunSample(ctx context.Context, p policy.Policy, candidate loade
 	}
 	keys := r.Sample.Keys
 	rand.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] }) // the time may not suffice for all
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
 	starting, cancel := context.WithTimeout(ctx, maxSampleTime)
 	defer cancel()
 	loading, cancelLoads := context.WithTimeout(ctx, maxSampleTime+finishTime)
@@ -92,7 +94,7 @@ func (r *Report) RunSample(ctx context.Context, p policy.Policy, candidate loade
 		if loading.Err() == nil {
 			summary.add(found)
 		}
-	})
+	}, func(_ string, err error) { abort(fmt.Errorf("compare the sample: %w", err)) })
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -123,9 +125,7 @@ func (r *Report) compare(ctx context.Context, codec policy.Codec, load pacedLoad
 	for attempt := 1; failure != nil && attempt < maxAttempts; attempt++ {
 		tried, failure = load(ctx, candidate, key)
 	}
-	live := before.document(codec)
-	changed := changesOf(live, tried.document(codec))
-	if failure == nil && len(changed) == 0 {
+	if failure == nil && len(differingParts(codec, before, tried)) == 0 {
 		return finding{}
 	}
 	after, err := load(ctx, r.Live, key)
@@ -136,11 +136,13 @@ func (r *Report) compare(ctx context.Context, codec policy.Codec, load pacedLoad
 	if failure != nil {
 		return finding{hasFailed: true, example: Result{Outcome: r.shown(tried)}}
 	}
+	defer verify.AwaitDecoding(max(before.size(), tried.size(), after.size()))()
+	live := before.document(codec)
 	volatile := changesOf(live, after.document(codec))
 	if volatile.has("status") {
 		return finding{isVolatile: true}
 	}
-	paths := changed.without(volatile)
+	paths := changesOf(live, tried.document(codec)).without(volatile)
 	return finding{isVolatile: volatile.has("value"), paths: paths, hasLostTags: !volatile.has("tags") && losesTags(before, tried),
 		example: Result{Outcome: r.shown(tried), Live: new(r.shown(before)), Differences: paths[:min(len(paths), maxExamples)]}}
 }

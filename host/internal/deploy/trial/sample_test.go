@@ -105,3 +105,13 @@ func TestTryWarnsOfLostTags(t *testing.T) {
 		t.Errorf("got %q, %v", r.Warnings, err)
 	}
 }
+
+func TestPanicFailsTheSample(t *testing.T) {
+	r := &Report{Live: inTurn("1"), Sample: &Sample{Rate: 10_000, Keys: []string{"k"}}}
+	err := r.RunSample(t.Context(), policy.Default(), loader.Func(func(context.Context, loader.Request) (loader.Result, error) {
+		panic("a fault of ours")
+	}))
+	if err == nil || !strings.Contains(err.Error(), "internal error") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/runtime/cache"
 )
 
@@ -63,7 +64,9 @@ func (p *Proxy) checkOrigin(ctx context.Context, r *httploader.Request) {
 
 // readInBackground starts a goroutine that only waits for the read's load, and so ends when the cache closes.
 func (p *Proxy) readInBackground(ctx context.Context, fill *httploader.Fill, key string, want cache.Want) {
-	go func() { _, _ = p.readPlainFill(ctx, fill, key, want) }() // the cache logs a failure
+	go func() { // the cache logs a failure
+		_, _ = recovery.Result("background read", func() (cache.Lookup, error) { return p.readPlainFill(ctx, fill, key, want) })
+	}()
 }
 
 // readPlainFill reads a key with the context of a Fill whose response no client wants.

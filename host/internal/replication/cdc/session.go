@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 	"github.com/jackc/pglogrepl"
@@ -78,7 +79,9 @@ func (s *session) run(ctx context.Context, current slot) (err error) {
 	streaming, stop := context.WithCancel(ctx)
 	received, ended := make(chan error, 1), make(chan error, 2)
 	var running sync.WaitGroup
-	running.Go(func() { received <- s.receive(streaming) })
+	running.Go(func() { // after a panic, the next session continues from the slot
+		received <- recovery.Run(s.log, "decoding of changes", func() error { return s.receive(streaming) })
+	})
 	running.Go(func() { ended <- s.apply(streaming) })
 	running.Go(func() { ended <- s.watchSchemas(streaming) })
 	stuck := false
