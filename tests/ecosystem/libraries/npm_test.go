@@ -35,7 +35,9 @@ const config :Workerd.Config = (
 // buildScript starts a case on workerd. cocache gets the source file, which the deploy command bundles.
 func (s suite) buildScript(t *testing.T, c libraryCase) program {
 	modules := prereq.NodeModules(t, ".")
-	address := s.startWorkerd(t, modules, bundleForWorkerd(t, c.path))
+	address := startWorkerd(t, modules, bundleForWorkerd(t, c.path), func(address string) string {
+		return fmt.Sprintf(workerdConfig, s.origin, address)
+	})
 	reference := func(key string) outcome {
 		r, err := servicetest.Try(address, "GET "+key, "")
 		if err == nil && r.Status != http.StatusOK {
@@ -67,17 +69,19 @@ func bundleForWorkerd(t *testing.T, entry string) string {
 	return string(result.OutputFiles[0].Contents)
 }
 
-// startWorkerd serves a script until the test ends, and returns its address.
-func (s suite) startWorkerd(t *testing.T, modules, script string) string {
+func freeAddress(t *testing.T) string { return fmt.Sprint("127.0.0.1:", redistest.FreePort(t)) }
+
+// startWorkerd serves a script until the test ends, and returns its address. The configuration embeds it as worker.js.
+func startWorkerd(t *testing.T, modules, script string, configFor func(address string) string) string {
 	// Without the package's install script, only the package for this platform has the program.
 	programs, err := filepath.Glob(modules + "/@cloudflare/workerd-*/bin/workerd")
 	if err != nil || len(programs) != 1 {
 		t.Fatalf("find workerd: %q, %v", programs, err)
 	}
 	dir := t.TempDir()
-	address := fmt.Sprint("127.0.0.1:", redistest.FreePort(t))
+	address := freeAddress(t)
 	servicetest.WriteFile(t, dir, "worker.js", script)
-	config := servicetest.WriteFile(t, dir, "workerd.capnp", fmt.Sprintf(workerdConfig, s.origin, address))
+	config := servicetest.WriteFile(t, dir, "workerd.capnp", configFor(address))
 
 	var log capture.Buffer
 	cmd := exec.CommandContext(t.Context(), programs[0], "serve", "--verbose", config)
