@@ -49,14 +49,6 @@ type Request struct {
 	Origin, Target string
 	// HostIsNamed reports that the route names the host, which the client therefore has not chosen.
 	HostIsNamed bool
-	// FollowsRedirects gives the request redirect: "follow" instead of "manual".
-	FollowsRedirects bool
-	// IsTrial marks a call that shows what the handler fetches without the client's host. It may not fetch its own host.
-	IsTrial bool
-	// URLsOfTrial are those that such a call has fetched. The client's host has therefore not chosen them.
-	URLsOfTrial []string
-	// Fetches records what the call requests. It may be nil.
-	Fetches *Fetches
 }
 
 // StandInOrigin is the Origin for a reader that has only a key, unless a route names a host. The name cannot exist.

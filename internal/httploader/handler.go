@@ -170,10 +170,6 @@ func (d *load) warnOfUnlistedVary(response http.Header) {
 // encodeForSite returns a value that is only for the requests with the same scheme, host and spelling.
 func (d *load) encodeForSite(resp *handlerResponse, meta httpvalue.Meta) ([]byte, error) {
 	meta.Flags |= httpvalue.FlagOfHandler | httpvalue.FlagAnonymous | d.request.label(resp.Header, anonymous, nil)
-	if d.hasFollowed {
-		resp.Header.Set(nonceHeader, followedRedirects)
-		defer delete(resp.Header, nonceHeader)
-	}
 	return resp.encode(meta)
 }
 

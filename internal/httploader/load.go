@@ -46,8 +46,6 @@ type load struct {
 	answers bool
 	// leftOut reports that the origin's request lacks something of the client's. See leftout.go.
 	leftOut bool
-	// hasFollowed reports that a fetch handler's result is that of callFollowingRedirects.
-	hasFollowed bool
 	// wholeRange is the Content-Range of a 206 that had the whole body, and is now treated as a 200.
 	wholeRange []string
 }

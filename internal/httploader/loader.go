@@ -55,8 +55,8 @@ type Config struct {
 	Headers map[string]string
 	// KeyOrigin is the scheme and host that a fetch handler sees for a reader that has only a key. It may be empty.
 	KeyOrigin string
-	// SchemeIsUnknown reports that the listener has neither TLS nor trusted proxies. It then cannot tell whether
-	// a load balancer has received a request for a fetch handler with https.
+	// SchemeIsUnknown reports that the listener has neither TLS nor trusted proxies. A fetch handler's scheme then
+	// comes from any client's X-Forwarded-Proto. Each scheme has its own entry, so a client can mislead only itself.
 	SchemeIsUnknown bool
 	// Warn, which may be nil, logs a likely mistake of a fetch handler.
 	Warn func(message string)
@@ -81,8 +81,7 @@ type Loader struct {
 
 	handler loader.Loader // takes the place of fetch; nil unless the Loader is from NewHandler
 
-	varyWarned   atomic.Bool // see warnOfUnlistedVary
-	schemeWarned atomic.Bool // see callWithHTTPS
+	varyWarned atomic.Bool // see warnOfUnlistedVary
 
 	wholeRequests sync.Map // of keys; see mayRequestWhole
 }

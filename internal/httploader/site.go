@@ -24,7 +24,6 @@ const handlerKeySyntax = "the key of a fetch handler must be a UTF-8 path withou
 type site struct {
 	scheme, host string // the scheme includes "://"
 	isNamed      bool   // see caller.Request.HostIsNamed
-	mayBeHTTPS   bool   // the scheme is http only because of Config.SchemeIsUnknown
 	isVisit      bool   // a route has made it, so names are known
 	key          string // as the client has spelled it
 	names        []string
@@ -70,9 +69,10 @@ func DescribeVisit(r *Request, l *Loader, v *Visit) error {
 		if host := firstMember(v.Client.Header, "X-Forwarded-Host"); host != "" && v.Route.ServesHost(host) {
 			s.host = host
 		}
+	}
+	if v.Trusted || l.config.SchemeIsUnknown && v.Client.TLS == nil {
 		s.setForwardedScheme(v.Client.Header)
 	}
-	s.mayBeHTTPS = l.config.SchemeIsUnknown && v.Client.TLS == nil && !v.Trusted
 	s.host = NormalHost(s.host)
 	s.isNamed = s.host == v.RouteHost
 	if s.host == "" || strings.ContainsFunc(s.host, isNotInHost) {
@@ -87,7 +87,7 @@ func DescribeVisit(r *Request, l *Loader, v *Visit) error {
 
 func (s *site) setForwardedScheme(h http.Header) {
 	if scheme := strings.ToLower(firstMember(h, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
-		s.scheme, s.mayBeHTTPS = scheme+"://", false
+		s.scheme = scheme + "://"
 	}
 }
 
@@ -102,14 +102,12 @@ func isNotInHost(c rune) bool {
 
 // keySite returns the site of a reader that has only a key.
 func (l *Loader) keySite() site {
-	return l.siteAt(cmp.Or(l.config.KeyOrigin, caller.StandInOrigin))
+	return siteAt(cmp.Or(l.config.KeyOrigin, caller.StandInOrigin))
 }
 
-func (l *Loader) siteAt(origin string) site {
+func siteAt(origin string) site {
 	hostAt := strings.Index(origin, "://") + len("://")
-	s := site{scheme: origin[:hostAt], host: origin[hostAt:], isNamed: origin != caller.StandInOrigin}
-	s.mayBeHTTPS = l.config.SchemeIsUnknown && s.scheme == "http://"
-	return s
+	return site{scheme: origin[:hostAt], host: origin[hostAt:], isNamed: origin != caller.StandInOrigin}
 }
 
 // noHeaders keeps Request.Header from looking for a client. Nothing changes it.
@@ -221,7 +219,7 @@ func OriginOf(e Entry) string {
 func RequestLike(l *Loader, key string, e Entry) (Request, bool) {
 	s := l.keySite()
 	if origin := OriginOf(e); origin != "" && origin != s.scheme+s.host {
-		s = l.siteAt(origin)
+		s = siteAt(origin)
 		s.isNamed = false // a client has chosen it
 	}
 	r, ok := l.requestTo(s, key)

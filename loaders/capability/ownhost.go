@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -17,13 +16,9 @@ import (
 
 // ownHost is the host of the request that a handler is answering. It is zero for any other loader.
 type ownHost struct {
-	host   string
-	isHTTP bool
-
-	// See caller.Request.
-	isNamed, isTrial bool
-	urlsOfTrial      []string
-	fetches          *caller.Fetches
+	host    string
+	isHTTP  bool
+	isNamed bool // see caller.Request.HostIsNamed
 }
 
 // split returns the name, as an origin has it, and the port, which may be empty.
@@ -49,8 +44,7 @@ func (f *Fetcher) ownHostOf(asked caller.Request) ownHost {
 		last = &parsedOrigin{asked.Origin, u.Host()}
 		f.lastOwn.Store(last)
 	}
-	return ownHost{host: last.host, isHTTP: strings.HasPrefix(asked.Origin, "http:"), isNamed: asked.HostIsNamed,
-		isTrial: asked.IsTrial, urlsOfTrial: asked.URLsOfTrial, fetches: asked.Fetches}
+	return ownHost{host: last.host, isHTTP: strings.HasPrefix(asked.Origin, "http:"), isNamed: asked.HostIsNamed}
 }
 
 // dropClientsSchemeAndPort changes a URL that is not allowed into one that is, if only the scheme or the port of
@@ -87,26 +81,17 @@ func (h *hop) isCopiedHost(host string) bool {
 
 // reroute returns the URL to request in place of u.
 func (f *Fetcher) reroute(u *weburl.URL, own ownHost) (*weburl.URL, error) {
-	if own.host == "" || u.Username() != "" || u.Password() != "" {
+	if own.host == "" || u.Host() != own.host || u.Username() != "" || u.Password() != "" {
 		return u, nil
 	}
 	o, err := originOf(u)
 	if err != nil {
 		return u, nil //nolint:nilerr // the caller reports it
 	}
-	isAllowed := f.origins.match(o)
-	if u.Host() != own.host {
-		if ownName, _ := own.split(); o.host == ownName && !isAllowed {
-			own.noteRefusal()
-		}
-		return u, nil
-	}
 	denied := &deniedError{what: fmt.Sprintf("fetch %.200s", o)}
-	switch {
-	case httpfield.NormalOrigin(f.handlerOrigin) == o.String(), slices.Contains(own.urlsOfTrial, u.Href(true)):
+	switch isAllowed := f.origins.match(o); {
+	case httpfield.NormalOrigin(f.handlerOrigin) == o.String():
 		return u, nil
-	case own.isTrial:
-		denied.remedy = "that is the handler's own host"
 	case isAllowed && !own.isNamed: // a client could lead the handler to that server, or away from it
 		denied.remedy = "the client has sent the name of this allowed origin as its Host; give the route a host"
 	case f.handlerOrigin != "":
@@ -116,30 +101,7 @@ func (f *Fetcher) reroute(u *weburl.URL, own ownHost) (*weburl.URL, error) {
 	default:
 		denied.remedy = "that is the handler's own host; set loader.origin to the server that should get such requests"
 	}
-	own.noteRefusal()
 	return nil, denied
-}
-
-func (own ownHost) noteRefusal() {
-	if own.fetches != nil {
-		own.fetches.RefusedOwnHost.Store(true)
-	}
-}
-
-func (own ownHost) noteRequest(method, url string) {
-	if own.fetches == nil {
-		return
-	}
-	own.fetches.Add(url)
-	if method != http.MethodGet && method != http.MethodHead {
-		own.fetches.HasWritten.Store(true)
-	}
-}
-
-func (own ownHost) noteResponse(status int) {
-	if own.fetches != nil && isRedirect(status) {
-		own.fetches.GotRedirect.Store(true)
-	}
 }
 
 func pathAndQuery(u *weburl.URL) string {

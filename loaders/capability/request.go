@@ -134,13 +134,11 @@ func (b *FetchBudget) do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		if err := b.takeRequest(); err != nil {
 			return FetchResponse{}, err
 		}
-		h.own.noteRequest(h.method, h.url)
 		resp, next, err := b.send(ctx, h, r.Redirect, inParams)
 		if err != nil {
 			return FetchResponse{}, err
 		}
 		if next == nil {
-			h.own.noteResponse(resp.Status)
 			resp.Redirected = n > 0
 			return b.finish(ctx, h, resp)
 		}

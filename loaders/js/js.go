@@ -289,7 +289,7 @@ func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, e
 		ctx = caller.With(ctx, &caller.Caller{Headers: call.Headers, Request: asked})
 		call.URL, call.WithoutHost = asked.Origin+asked.Target, true
 	case asked.Origin != "":
-		call.URL, call.FollowsRedirects = asked.Origin+asked.Target, asked.FollowsRedirects
+		call.URL = asked.Origin + asked.Target
 	case l.spec.BehindHTTPCache: // the load began before the script was known to be a handler
 		return loader.Result{}, &loader.Error{Kind: loader.Retry, Message: "a fetch handler has just replaced the loader"}
 	default:
