@@ -283,11 +283,11 @@ func TestLinkThatWasReadAsATemplateCanBeFollowed(t *testing.T) {
 	}
 }
 
-func TestShortSecretInALinkIsMaskedAndRestored(t *testing.T) {
+func TestShortSecretInALinkStays(t *testing.T) {
 	origin, got := linker(t, func(_ http.Header, base string) string { return base + "/next?key=s3cr" })
 	load := localFetcher(t, FetchConfig{Secrets: map[string]FetchSecret{"k": {Value: "s3cr"}}}, origin).Begin()
 	link := string(mustDo(t, load, FetchRequest{URL: origin.URL + "/link?key={{secret:k}}"}).Body)
-	if mustDo(t, load, FetchRequest{URL: link}); link != origin.URL+"/next?key=****" || *got != "/next?key=s3cr" {
+	if mustDo(t, load, FetchRequest{URL: link}); link != origin.URL+"/next?key=s3cr" || *got != "/next?key=s3cr" {
 		t.Errorf("%s was sent as %s", link, *got)
 	}
 }

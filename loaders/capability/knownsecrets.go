@@ -101,7 +101,8 @@ func (f *Fetcher) warner(ctx context.Context) func(masking.Match) {
 			f.warnings.add(ctx, "a response repeats secret "+name+", which is masked; if it is ordinary data and grants no access, set "+setting+" to off")
 		} else {
 			f.warnings.add(ctx, "a value contains secret "+name+", which is not masked; set "+setting+
-				" to everywhere to hide it in responses, or to off if it is ordinary data")
+				" to off if it is ordinary data; if it grants access, set that to everywhere, run invalidate-all, "+
+				"and replace the secret, because readers may have seen it")
 		}
 	}
 }

@@ -232,4 +232,9 @@ func TestNoValueIsRefusedForItsContent(t *testing.T) {
 	if got := logged.String(); !strings.Contains(got, "contains secret org") || strings.Contains(got, "shown") {
 		t.Errorf("the log has %q", got)
 	}
+	for _, step := range []string{"loader.secrets.org.mask", "everywhere", "invalidate-all", "replace the secret"} {
+		if !strings.Contains(logged.String(), step) {
+			t.Errorf("the warning lacks %q: %s", step, logged)
+		}
+	}
 }

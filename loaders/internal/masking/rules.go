@@ -15,7 +15,7 @@ import (
 
 const (
 	// MinCredentialLength is the length in bytes below which a credential would also match unrelated text,
-	// so that only its echoes are masked.
+	// so that only its echoes in headers are masked.
 	MinCredentialLength = 6
 	// minLength is the length below which a secret is recognized only as an echo in a header.
 	minLength = 4
@@ -118,10 +118,12 @@ type Field struct {
 	IsHeader bool
 }
 
-// Sent returns the default rule for a secret that a request has in a field.
+// Sent returns the default rule for a secret that a request has in a field. The secret is a credential if the
+// request or its own name says so.
 func Sent(s *Secret, field Field) Rule {
 	prefix, suffix, _ := strings.Cut(field.Value, s.Value)
-	isCredential := namesCredential(prefix) || namesCredential(field.Name) && !identifierInValue().MatchString(tail(prefix))
+	isSentAsCredential := namesCredential(prefix) || namesCredential(field.Name) && !identifierInValue().MatchString(tail(prefix))
+	isCredential := isSentAsCredential || namesCredential(s.Name)
 	if isCredential && len(s.Value) >= MinCredentialLength {
 		return Rule{Secret: s, Everywhere: true, keepsNumbers: strings.Trim(s.Value, "0123456789") == ""}
 	}
@@ -159,7 +161,8 @@ func (s *Secret) isRecognizable(at occurrence) bool {
 }
 
 func (r Rule) masks(at occurrence) bool {
-	if !at.isInHeader && (r.OnlyHeaders || len(r.Secret.Value) < minLength) {
+	isTooShortForBodies := !r.Everywhere && len(r.Secret.Value) < MinCredentialLength
+	if !at.isInHeader && (r.OnlyHeaders || isTooShortForBodies) {
 		return false
 	}
 	if r.Everywhere {

@@ -26,6 +26,35 @@ func TestCredentialsAreToldFromIdentifiers(t *testing.T) {
 	}
 }
 
+func TestSecretsOwnNameMakesItACredential(t *testing.T) {
+	const value = "Zk9aB3xQ7"
+	for names, want := range map[string]bool{
+		"key api-key weather_token client-secret db-password":                true,
+		"account tenant client-id access-key-id project-key publishable_key": false,
+	} {
+		for name := range strings.FieldsSeq(names) {
+			for _, field := range []string{"appid", "X-Tenant-Key", "X-Api-Key-Primary"} {
+				got := maskBody(t, NewSet(Sent(NewSecret(name, value), Field{Name: field, Value: value})), "/v1/"+value+"/0.png")
+				if isMasked := !strings.Contains(got, value); isMasked != want {
+					t.Errorf("secret %s in %s: got %s", name, field, got)
+				}
+			}
+		}
+	}
+}
+
+func TestShortSecretLeavesBodiesOnlyOnRequest(t *testing.T) {
+	secret := NewSecret("key", "4821")
+	for want, rule := range map[string]Rule{
+		"?store=4821": Sent(secret, Field{Name: "store", Value: secret.Value}),
+		"?store=****": {Secret: secret, Everywhere: true},
+	} {
+		if got := maskBody(t, NewSet(rule), "?store=4821"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestIdentifierWithinACredentialsHeader(t *testing.T) {
 	secret := NewSecret("s", "Zk9aB3xQ7")
 	for prefix, want := range map[string]bool{"account=": false, `Token token="a", email="`: false, "PHPSESSID=": true, "account=1; sid=": true} {
@@ -52,12 +81,13 @@ func TestWhichOccurrencesAreMasked(t *testing.T) {
 		{"ops@shop.example", header("X-Auth-Email"), []string{
 			"X-Auth-Email: ^\r\n", `{"x-auth-email": "^"}`, `{"owner":"#"}`, "mailto:#", "?email=#",
 		}},
-		{"acme", Field{Name: "q", Value: "is:open org:# x"}, []string{"?q=is:open+org:^+x", "?q=is%3Aopen%20org%3A^", "?q=#", "https://#.example"}},
+		{"acmeco", Field{Name: "q", Value: "is:open org:# x"}, []string{"?q=is:open+org:^+x", "?q=is%3Aopen%20org%3A^", "?q=#", "https://#.example"}},
 		{"Zk9aB3xQ7", header("X-Api-Key"), []string{"^", "/bot^/next", "?other=^"}},
 		{"Zk9aB3xQ7", header("X-Shop-Access"), []string{"?access_token=^&a", "%3Fapi_key%3D^", "?key=#/file", "?site_key=#", `"access_token":"#"`}},
 		{"48213377", header("X-Account-Key"), []string{`{"account_id": #}`, `{"account_id":"^"}`}},
 		{"elastic", header("Authorization"), []string{"an ^ band", "%3D^", `\n^`, "#search", "in#"}},
-		{"s3cr", Field{Name: "key", Value: "#"}, []string{"?key=^", "a # word"}},
+		{"s3cr", Field{Name: "key", Value: "#"}, []string{"?key=#", "a # word"}},
+		{"48213", Field{Name: "store", Value: "#"}, []string{`{"store":"#"}`}},
 		{"42", Field{Name: "pin", Value: "#"}, []string{"?pin=#"}},
 	} {
 		tt.sent.Value = strings.ReplaceAll(tt.sent.Value, "#", tt.secret)
