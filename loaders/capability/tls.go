@@ -143,9 +143,7 @@ func (f *tlsFiles) parse(ca, cert, key []byte) (*tls.Config, error) {
 		config.Certificates = []tls.Certificate{pair}
 	}
 	if hasClientCertificate(config) {
-		// An origin may ask again for each protected path, and may know more authorities than it names.
-		config.Renegotiation = tls.RenegotiateFreelyAsClient
-		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &config.Certificates[0], nil }
+		config.Renegotiation = tls.RenegotiateFreelyAsClient // an origin may ask again for each protected path
 	}
 	return config, nil
 }

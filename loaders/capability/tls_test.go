@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -82,6 +83,31 @@ func TestClientCertificateRotation(t *testing.T) {
 	for want, bad := range map[string]FetchTLS{"no PEM certificate": {CAFile: files.KeyFile}, "set together": {CertFile: files.CertFile}} {
 		if _, err := NewFetcher(FetchConfig{TLS: bad}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: error = %v, want %q", bad, err, want)
+		}
+	}
+}
+
+func TestClientCertificateGoesOnlyToOriginsThatAcceptItsAuthority(t *testing.T) {
+	files := FetchTLS{CertFile: filepath.Join(t.TempDir(), "cert"), KeyFile: filepath.Join(t.TempDir(), "key")}
+	own, key := clientCertificate(t, "own")
+	writePEM(t, files.CertFile, "CERTIFICATE", own)
+	writePEM(t, files.KeyFile, "PRIVATE KEY", key)
+	other, _ := clientCertificate(t, "other")
+	for want, der := range map[string][]byte{"1": own, "0": other} {
+		authority, err := x509.ParseCertificate(der)
+		if err != nil {
+			t.Fatal(err)
+		}
+		srv := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.WriteString(w, strconv.Itoa(len(r.TLS.PeerCertificates)))
+		}))
+		srv.TLS = &tls.Config{ClientAuth: tls.RequestClientCert, ClientCAs: x509.NewCertPool()}
+		srv.TLS.ClientCAs.AddCert(authority)
+		srv.StartTLS()
+		t.Cleanup(srv.Close)
+		files.CAFile = caFile(t, srv)
+		if got := string(mustFetch(t, localFetcher(t, FetchConfig{TLS: files}, srv), FetchRequest{URL: srv.URL}).Body); got != want {
+			t.Errorf("an origin that names %s got %s certificates, want %s", authority.Subject, got, want)
 		}
 	}
 }
