@@ -133,7 +133,7 @@ func withoutPublicCookies(h http.Header) http.Header {
 // balancerCookies are those by which load balancers and CDNs route or rate a client. No application reads them.
 var balancerCookies = Names{
 	"AWSALB*", "AWSELB*", "GCLB", "GCILB", "ARRAffinity*", "ApplicationGatewayAffinity*", "ASLBSA*", "BIGipServer*", "NSC_*", "DO-LB*",
-	"INGRESSCOOKIE", "SERVERID", "SRVNAME", "ROUTEID", "route", "heroku-session-affinity", "__cf_bm", "__cflb", "_cfuvid",
+	"INGRESSCOOKIE", "SERVERID", "SRVNAME", "ROUTEID", "heroku-session-affinity", "__cf_bm", "__cflb", "_cfuvid",
 }
 
 // withoutBalancerCookies is withoutPublicCookies for the response of a server. Its clients get its cookies, and may

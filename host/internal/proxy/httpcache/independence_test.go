@@ -340,6 +340,7 @@ func TestBalancersCookieDoesNotPreventStoring(t *testing.T) {
 		"s-maxage":         {[]string{"Cache-Control: s-maxage=60", balancer}, true},
 		"not public":       {[]string{cacheable, balancer}, false},
 		"private":          {[]string{"Cache-Control: private", "CDN-Cache-Control: public, max-age=60", balancer}, false},
+		"a common name":    {[]string{public, "Set-Cookie: route=12"}, false},
 		"with a session's": {[]string{public, balancer, "Set-Cookie: session=ada"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
