@@ -26,6 +26,7 @@ import (
 	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/loaders/js/internal/compat"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
@@ -166,14 +167,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	if exports.Handler {
 		l.isHandler = true
-		l.expectsStandInHost = exports.NamesStandInHost
-		for _, setting := range s.Capabilities.Settings {
-			l.expectsStandInHost = l.expectsStandInHost || strings.Contains(setting, caller.StandInHost)
-		}
-		l.expectsStandInHost = l.expectsStandInHost && !s.HasOrigin
-		if l.expectsStandInHost {
-			s.Capabilities.Log.Warn("the fetch handler names " + caller.StandInHost + ", so every request has that host; remove the name to get the client's")
-		}
+		l.expectsStandInHost = s.expectsStandInHost(exports)
 		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
 	}
 	if s.State != Pooled {
@@ -191,11 +185,31 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	return l, nil
 }
 
+// expectsStandInHost reports whether a fetch handler gets the request of release 0.5.0, because it has the setting
+// or names that request's host. Only the latter can be a mistake, so it logs a warning.
+func (s *Spec) expectsStandInHost(exports guest.Exports) bool {
+	if compat.IsSet(s.Capabilities.Settings) {
+		return true
+	}
+	namesHost := exports.NamesStandInHost
+	for _, setting := range s.Capabilities.Settings {
+		namesHost = namesHost || strings.Contains(setting, caller.StandInHost)
+	}
+	if !namesHost || s.HasOrigin {
+		return false
+	}
+	s.Capabilities.Log.Warn("the fetch handler names " + caller.StandInHost + ", so every request has that host; remove the name to get the client's")
+	return true
+}
+
 func (s *Spec) complete() error {
 	if s.Timeout < 0 || s.MaxOutput < 0 || s.MaxInstances < 0 || s.MaxMemory < 0 {
 		return errors.New("negative limit: Timeout, MaxOutput, MaxInstances and MaxMemory must be 0 or more")
 	}
 	if err := s.completeIsolation(); err != nil {
+		return err
+	}
+	if err := compat.Check(s.Capabilities.Settings); err != nil {
 		return err
 	}
 	if s.State != "" && s.State != Fresh && s.State != Pooled {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/loaders/js/internal/compat"
 	"github.com/cocache/cocache/loaders/js/worker"
 )
 
@@ -22,7 +23,7 @@ const (
 )
 
 // checker is a worker that validates scripts one after another, each in a fresh runtime. It
-// receives only source code: no settings, secrets, keys or capabilities. It never serves a load.
+// receives only source code and compat.Setting: no other settings, secrets, keys or capabilities. It never serves a load.
 type checker struct {
 	*worker.Process
 	maxMemory int64
@@ -43,7 +44,11 @@ func (s *Supervisor) precheck(ctx context.Context, spec *Spec, warn func(unconfi
 	defer cancel()
 	var exports guest.Exports
 	var host denyingHost
-	err := c.Load(ctx, &worker.Spec{Name: spec.Name, Source: spec.Source, MaxMemory: spec.MaxMemory})
+	checked := &worker.Spec{Name: spec.Name, Source: spec.Source, MaxMemory: spec.MaxMemory}
+	if compat.IsSet(spec.Capabilities.Settings) {
+		checked.Script.Settings = map[string]string{compat.Setting: compat.Release05}
+	}
+	err := c.Load(ctx, checked)
 	if err == nil {
 		exports, err = c.Inspect(ctx, &host, guest.Call{Derive: spec.KeyFunction})
 	}

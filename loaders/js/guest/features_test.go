@@ -89,6 +89,14 @@ func TestScriptThatCreatesAMissingClassAtItsTopLevelStarts(t *testing.T) {
 	}
 }
 
+func TestTopLevelThatLacksAClassNamesTheDirective(t *testing.T) {
+	const source = `const text = { words: new Intl.Segmenter("en") }; export const load = () => Object.keys(text).join()`
+	if got := resultWithSettings(t, source); !strings.Contains(got, "Intl.Segmenter") || !strings.Contains(got, `"use no fallbacks"`) {
+		t.Errorf("got %q", got)
+	}
+	expectResult(t, strict+source, "words")
+}
+
 func TestFeatureTestsOfNodeModules(t *testing.T) {
 	const imports = `import os from "node:os"; import * as zlib from "zlib"; import fs from "fs"; import https from "https"
 		import { createCipheriv, createHash } from "node:crypto"; import { Writable } from "stream";`
@@ -140,70 +148,52 @@ func TestFunctionsThatUnenvHad(t *testing.T) {
 
 func TestOptionalImportsOfNodeModules(t *testing.T) {
 	for statements, want := range map[string]string{
-		`let m; try { m = require("fs") } catch {}`:                                "undefined",
-		`let m; try { m = require("node:zlib") } catch {}`:                         "undefined",
-		`let m; try { require("os") } catch {} try { m = require("os") } catch {}`: "undefined",
-		`let m; try { m = await import("node:child_process") } catch {}`:           "undefined",
-		`const m = await import("fs/promises").catch(() => undefined)`:             "undefined",
-		`let m; try { m = require("path") } catch {}`:                              "object",
-		`const m = require("fs")`:                                                  "object",
-		`const m = await import("fs")`:                                             "object",
-		strict + `let m; try { m = require("fs") } catch {}`:                       "object",
+		`let m; try { m = require("net") } catch {}`:                                 "undefined",
+		`let m; try { require("net") } catch {} try { m = require("net") } catch {}`: "undefined",
+		`let m; try { m = await import("node:child_process") } catch {}`:             "undefined",
+		`const m = await import("readline/promises").catch(() => undefined)`:         "undefined",
+		`let m; try { m = require("path") } catch {}`:                                "object",
+		`const m = require("net")`:                                                   "object",
+		`const m = await import("net")`:                                              "object",
+		strict + `let m; try { m = require("net") } catch {}`:                        "object",
 	} {
 		expectInBundles(t, statements, "typeof m", want)
 	}
 	for statements, want := range map[string]string{
-		`try { m = require("os"); other = require("fs"); found = true } catch {}`:                                "fallback",
-		`try { m = (await import("os")).default } catch {}`:                                                      "fallback",
-		`try { const zlib = require("zlib"); m = zlib.gzipSync } catch {}`:                                       "fallback",
-		`try { const os = require("os"); m = os.hostname() } catch {}`:                                           "fallback",
-		`try { m = require("os") } catch {} m &&= m.platform() + m.hostname()`:                                   "fallback",
-		`try { const os = await import("node:os"); m = os.EOL } catch (e) { throw e }`:                           "\n",
-		`try { const { Agent } = require("https"); m = typeof new Agent() } catch (e) { throw e }`:               "object",
-		`try { m = typeof require("node:http").Agent } catch (e) { throw e }`:                                    "function",
-		`try { const fs = require("fs"); m = fs.existsSync("a") && fs.readFileSync("a") } catch (e) { throw e }`: "false",
+		`try { m = require("net"); other = require("fs"); found = true } catch {}`: "fallback",
+		`try { m = (await import("net")).default } catch {}`:                       "fallback",
+		`try { const os = require("os"); m = os.hostname() } catch {}`:             "fallback",
+		`try { m = typeof [require("net")] } catch (e) { throw e }`:                "object",
+
+		// These modules have a function that works, or a constant.
+		`try { m = require("os") } catch {} m = m.EOL`:                           "\n",
+		`try { m = require("fs") } catch {} m = m.existsSync("a")`:               "false",
+		`try { m = require("node:https") } catch {} m = typeof new m.Agent()`:    "object",
+		`try { m = require("worker_threads") } catch {} m = m.isMainThread`:      "true",
+		`try { m = await import("zlib") } catch {} m = m.constants.Z_BEST_SPEED`: "1",
 	} {
 		expectInBundles(t, "let m, other, found;"+statements, `m ?? "fallback"`, want)
 	}
 	// Each file gets its own answer.
-	const source = `import library from "library"; let m; try { m = require("fs") } catch {}
+	const source = `import library from "library"; let m; try { m = require("net") } catch {}
 		export const load = () => [typeof m, library].join()`
-	expectResult(t, bundleWithLibrary(t, source, `module.exports = require("fs").existsSync("a")`, false), "undefined,false")
+	expectResult(t, bundleWithLibrary(t, source, `module.exports = typeof require("net")`, false), "undefined,object")
 }
 
-func TestShimsOfProcess(t *testing.T) {
+func TestShimOfProcessDoesNotRun(t *testing.T) {
 	for _, shim := range []string{
 		`globalThis.process ??= SHIM`,
-		`globalThis.process ||= SHIM`,
-		`self["process"] ??= SHIM`,
 		`globalThis.process = globalThis.process || SHIM`,
-		`globalThis.process = globalThis.process ?? SHIM`,
-		`if (typeof process === "undefined") globalThis.process = SHIM`,
-		`if ("object" != typeof process) { const shim = SHIM; globalThis.process = shim }`,
-		`if (typeof process !== "undefined") console.log("found"); else globalThis.process = SHIM`,
-		`if (!globalThis.process) globalThis.process = SHIM`,
-		`if (globalThis.process === undefined) globalThis.process = SHIM`,
+		`if (typeof process === "undefined") window.process = SHIM`,
 		`if (!globalThis.process?.env) globalThis.process = SHIM`,
 		`if (!("process" in globalThis)) Object.defineProperty(globalThis, "process", { value: SHIM })`,
-		`if (!globalThis.process) Object.assign(globalThis, { process: SHIM })`,
-		`(function (root) { root.process ??= SHIM })(globalThis)`,
-		`if (!globalThis.process) { const process = SHIM; Object.assign(globalThis, { process }) }`,
-		`if (!globalThis.process) { globalThis.process = {}; process.env = SHIM.env }`,
-		`globalThis.process = globalThis.process?.env ? globalThis.process : SHIM`,
-		`const p = globalThis.process ??= {}; p.env ??= SHIM.env`,
-		`const env = {}; globalThis.process ??= { env }; globalThis.process ??= { env: {} }; Object.assign(env, SHIM.env)`,
 		`globalThis.process ??= {}; globalThis.process.env ??= SHIM.env`,
-		`globalThis.process ??= {}; process.env = process.env || SHIM.env`,
-		`globalThis.process ??= SHIM; globalThis.process ??= { env: { REGION: "second" } }`,
+		`const p = typeof process !== "undefined" ? process : SHIM`,
 		`var process = globalThis.process || SHIM`,
-		`const process = typeof globalThis.process === "undefined" ? SHIM : globalThis.process`,
-		strict + `globalThis.process ??= SHIM`,
 	} {
-		shim = strings.ReplaceAll(shim, "SHIM", `{ env: { REGION: "eu", STAGE: "test" }, cwd() { throw new Error("no process") } }`)
-		expectInEveryForm(t, shim, `[process.env.REGION, { ...process.env }.STAGE, process.cwd()]`, "eu,live,/")
+		shim = "let runs = 0;" + strings.ReplaceAll(shim, "SHIM", `{ env: { REGION: "eu", STAGE: "test" }, runs: ++runs }`)
+		expectInEveryForm(t, shim, `[runs, process.env.REGION, process.env.STAGE]`, "0,,live")
 	}
-	expectInEveryForm(t, `globalThis.process ??= { browser: true, exit: () => "own", versions: { app: "1" }, env: { A: "a" } }`,
-		`[process.browser, process.exit(), process.versions.app, Object.keys(process.env)]`, "true,own,1,STAGE,A")
 	for _, replacement := range []string{
 		`globalThis.process = SHIM`,
 		`var process = SHIM`,
@@ -228,24 +218,6 @@ func TestWorkingGlobalsBeatShims(t *testing.T) {
 		expectInEveryForm(t, c.shim, c.expression, c.want)
 	}
 	expectInEveryForm(t, `globalThis.WebSocket ??= class { state = "own" }`, `new WebSocket().state`, "own") // the platform's only throws
-}
-
-func TestOnlyAShimMissesTheGlobals(t *testing.T) {
-	const stage = `typeof process === "undefined" ? "none" : process.env.STAGE`
-	for _, c := range []struct{ statements, expression, want string }{
-		{`export function unused() { globalThis.process ??= { env: {} } }`, stage, "live"},
-		{`const early = ` + stage + `; globalThis.process ??= { env: {} }`, "early", "live"},
-		{`if (process.env) process.env = { STAGE: "own" }`, stage, "own"},
-		{`if (typeof process !== "undefined") globalThis.process = undefined`, stage, "none"},
-		{`const o = {}; if (typeof process !== "undefined") o.process = 1; else o.process = 2`, `o.process`, "1"},
-		{`const o = {}; if (typeof process === "undefined") o.env = 2; else o.env = 1`, `o.env`, "1"},
-		{`const o = { env: process.env }; o.env ??= { A: "a" }`, `[o.env === process.env, process.env.A]`, "true,"},
-		{`const o = {}; o.env ??= {}; o.process ||= { env: {} }`, `JSON.stringify(o)`, `{"env":{},"process":{"env":{}}}`},
-		{`const pick = (env) => (env ||= {})`, `pick(process.env) === process.env`, "true"},
-		{`const p = globalThis.process ?? { env: {} }; process.env.LATE = "1"`, `[p.env.STAGE, p.env.LATE]`, "live,1"},
-	} {
-		expectInEveryForm(t, c.statements, c.expression, c.want)
-	}
 }
 
 func TestStyleSheetIsAnEmptyObject(t *testing.T) {

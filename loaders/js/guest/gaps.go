@@ -78,24 +78,28 @@ func (w *gapWarnings) allow(message string) bool {
 // AllowsFallbacks reports whether the script may continue after a gap.
 func (h webHost) AllowsFallbacks() bool { return h.script.Program.directive != useNoFallbacks }
 
-// Warn logs that a result may be wrong, unless it has just done so or the script accepts fallbacks.
-func (h webHost) Warn(message string) {
-	message = loader.Clean(message)
-	if p := h.script.Program; p.directive != useFallbacks && p.gapWarnings.allow(message) {
-		h.host.Log(h.ctx, slog.LevelWarn, message)
+// warnOfGap logs that a result may be wrong, unless it has just done so or the script accepts fallbacks.
+func (r *run) warnOfGap(message string) {
+	message = loader.Clean(message + `. A script that continues without it may return a wrong ` +
+		`result: begin it with "use no fallbacks" to fail such calls, or with "use fallbacks" to accept them`)
+	if p := r.script.Program; p.directive != useFallbacks && p.gapWarnings.allow(message) {
+		r.host.Log(r.ctx, slog.LevelWarn, message)
 	}
 }
 
 // NoteGap records that the current call has hit a gap. It keeps the call's first one for each member and prober.
 func (h webHost) NoteGap(member, message string) {
 	message = loader.Clean(message)
+	isLookup := message == "Intl."+member+" is not supported"
 	if h.AllowsFallbacks() {
-		h.Warn(message + `. A script that continues without it may return a wrong ` +
-			`result: begin it with "use no fallbacks" to fail such calls, or with "use fallbacks" to accept them`)
+		if isLookup {
+			h.absentMember = member
+		}
+		h.warnOfGap(message)
 		return
 	}
 	prober := h.topLevelCallers()[0]
-	if isLookup := message == "Intl."+member+" is not supported"; isLookup {
+	if isLookup {
 		prober = cmp.Or(scopeDir().FindString(prober), prober) // FormatJS spreads a polyfill over several packages
 	} else if !packageDir().MatchString(prober) {
 		prober = ""

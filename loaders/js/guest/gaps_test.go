@@ -261,26 +261,13 @@ func TestCallOfAbsentImportNamesIt(t *testing.T) {
 	}
 }
 
-func TestReadingCFWarnsOnceAndNeverFails(t *testing.T) {
-	const source = `export default { fetch(request) {
-		request.cf.own = 1
-		const { cf } = new Request(request)
-		return new Response([cf.country ?? "US", request.cf.country, cf.own, JSON.stringify(structuredClone(cf)), cf.then].join())
-	} }`
-	for directive, want := range map[string]int{"": 1, strict: 1, `"use fallbacks";`: 0} {
-		program, err := guest.Compile("a.js", []byte(directive+source))
-		if err != nil {
-			t.Fatal(err)
-		}
-		host := &cannedHost{}
-		for range 2 {
-			if got := loadValue(t, &guest.Script{Program: program, MaxOutput: 1 << 20}, host, "/"); !strings.Contains(got, `US,,1,{"own":1},`) {
-				t.Errorf("directive %q: got %q", directive, got)
-			}
-		}
-		if len(host.lines) != want || want > 0 && !strings.Contains(host.lines[0], "request.cf.country") {
-			t.Errorf("directive %q: log = %q, want %d warnings", directive, host.lines, want)
-		}
+func TestCFIsAPlainObject(t *testing.T) {
+	program, err := guest.Compile("a.js", []byte(`export default { fetch: ({ cf }, env, ctx) => ctx.value({ cf, country: cf.country }) }`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := loadValue(t, &guest.Script{Program: program, Codec: "json"}, &cannedHost{}, "/"); got != `{"cf":{}}` {
+		t.Errorf("got %s", got)
 	}
 }
 

@@ -54,14 +54,15 @@ func resolveNodeModule(b api.PluginBuild, a api.OnResolveArgs) (api.OnResolveRes
 		return api.OnResolveResult{}, nil
 	case !known && a.Kind == api.ResolveJSImportStatement:
 		return api.OnResolveResult{}, fmt.Errorf("import %.100q: cocache does not provide this module of Node", a.Path)
-	case a.Kind != api.ResolveJSImportStatement && slices.Contains(hollowModules, name) && isOnlyTestedFor(a):
+	case a.Kind != api.ResolveJSImportStatement && slices.Contains(optionalModules, name) && isOnlyTestedFor(a):
 		name = optionalPrefix + name
 	}
 	return api.OnResolveResult{Path: name, Namespace: nodeNamespace, SideEffects: api.SideEffectsFalse}, nil
 }
 
-// hollowModules exist so that packages can be imported. Whoever tests for one wants a part that does not work.
-var hollowModules = strings.Fields(`child_process cluster dgram dns dns/promises domain fs fs/promises http http2 https
+// optionalModules may be absent for an importer that tests for them. The platform's node-modules.cjs decides that
+// when the script runs, so its rule also applies to existing bundles.
+var optionalModules = strings.Fields(`child_process cluster dgram dns dns/promises domain fs fs/promises http http2 https
 	inspector inspector/promises net os readline readline/promises repl sqlite tls trace_events v8 vm wasi worker_threads zlib`)
 
 // endOfTest matches what follows an import that tests for a module: a catch handler, or the end of a try block. That block may

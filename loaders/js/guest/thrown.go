@@ -78,6 +78,9 @@ func (r *run) thrown(v goja.Value) error {
 		if r.script.Program.hasFetchListener && r.exports.load == nil && strings.Contains(message, "addEventListener") {
 			message += "; " + serviceWorkerAdvice // the top level has called it on the global object, under any name
 		}
+		if r.absentMember != "" && r.exports.load == nil {
+			message += "; Intl." + r.absentMember + ` is not supported: if the script needs it only to start, begin it with "use no fallbacks"`
+		}
 		e.Message = loader.Clean(message)
 		return nil
 	})

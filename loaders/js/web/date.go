@@ -35,25 +35,32 @@ func (r *Realm) timeValue(v goja.Value) goja.Value {
 	return v
 }
 
-func (r *Realm) parseDate(text goja.Value) goja.Value {
-	if _, ok := text.(*goja.Symbol); ok {
+func (r *Realm) parseDate(v goja.Value) goja.Value {
+	if _, ok := v.(*goja.Symbol); ok {
 		panic(r.rt.NewTypeError("Cannot convert a Symbol value to a string"))
 	}
-	text = r.rt.ToValue(text.String()) // an object is converted only once
-	if ms, ok := dateparse.Parse(text.String()); ok {
+	text := v.String()
+	if r.actsAsRelease05() {
+		return r.parseDateAsRelease05(text)
+	}
+	if ms, ok := dateparse.Parse(text); ok {
 		return r.rt.ToValue(ms)
 	}
 	return r.parseDateVariant(text)
 }
 
+func (r *Realm) parseDateInEngine(text string) goja.Value {
+	return r.call(r.builtin.Get("Date").ToObject(r.rt).Get("parse"), r.rt.ToValue(text))
+}
+
 // parseDateVariant reads a date that V8 rejects and the engine reads. The engine also finds times in
 // text such as "555-1234", so package dateparse has to confirm its result.
-func (r *Realm) parseDateVariant(text goja.Value) goja.Value {
-	engine := r.call(r.builtin.Get("Date").ToObject(r.rt).Get("parse"), text)
+func (r *Realm) parseDateVariant(text string) goja.Value {
+	engine := r.parseDateInEngine(text)
 	if goja.IsNaN(engine) {
 		return engine
 	}
-	ms, ok := dateparse.ParseVariant(text.String())
+	ms, ok := dateparse.ParseVariant(text)
 	t := time.UnixMilli(ms).UTC()
 	// For a text without a zone, the engine uses the process's.
 	local := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.Local)

@@ -25,7 +25,6 @@ func fetchNatives(r *Realm) members { return members{"fetch": r.globalFetch} }
 func requestNatives(r *Realm) members {
 	return members{
 		"checkIntegrity": r.checkIntegrity,
-		"warn":           r.gaps().Warn,
 		"send": func(c goja.FunctionCall) goja.Value {
 			response, cancel := r.send(c.Argument(0), c.Argument(1), c.Argument(2).ToBoolean())
 			return r.newObject(members{"response": response, "cancel": cancel})

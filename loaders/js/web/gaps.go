@@ -14,7 +14,6 @@ import (
 type gapHost interface {
 	NoteGap(member, message string)
 	NotePolyfill(member string)
-	Warn(message string)
 	AllowsFallbacks() bool
 }
 
@@ -23,7 +22,6 @@ type ignoredGaps struct{}
 
 func (ignoredGaps) NoteGap(_, _ string)   {}
 func (ignoredGaps) NotePolyfill(string)   {}
-func (ignoredGaps) Warn(string)           {}
 func (ignoredGaps) AllowsFallbacks() bool { return true }
 
 func (r *Realm) gaps() gapHost {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"time"
 
 	"github.com/dop251/goja"
@@ -66,6 +67,9 @@ func (g *global) give(name string, v goja.Value) {
 }
 
 func (g *global) make(name string) goja.Value {
+	if slices.Contains(laterGlobals, name) && g.actsAsRelease05() {
+		return nil
+	}
 	if name == "WebSocket" && !g.platform.needsWebSocket && g.gaps().AllowsFallbacks() {
 		return nil
 	}

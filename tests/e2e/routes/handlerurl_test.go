@@ -27,6 +27,11 @@ type handlerSite struct {
 
 // startHandler takes the body of fetch(request, env, ctx), which also has url, and further fields of the listener.
 func startHandler(t *testing.T, code, listener string) handlerSite {
+	return startHandlerWith(t, code, listener, "")
+}
+
+// startHandlerWith also takes further settings.
+func startHandlerWith(t *testing.T, code, listener, settings string) handlerSite {
 	requests := new(atomic.Int32)
 	origin := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
@@ -45,7 +50,7 @@ func startHandler(t *testing.T, code, listener string) handlerSite {
 	in := start(t, fmt.Sprintf("listen: { proxy: { address: '127.0.0.1:0', hosts: [shop.test, other.test], %s }, http: { address: '127.0.0.1:0' } }\n", listener)+
 		embedded+"routes: [{ path: /, namespace: app }]\n"+
 		inlineScript("export default { async fetch(request, env, ctx) { const url = new URL(request.url); "+code+" } }",
-			fmt.Sprintf("settings: { origin: %[1]q, host: %q }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL, host),
+			fmt.Sprintf("settings: { origin: %[1]q, host: %q, %s }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL, host, settings),
 			fmt.Sprintf("fetch: { tls: { ca-file: %q } }", filepath.Join(dir, "ca.pem"))))
 	return handlerSite{instance: in, originHost: host, requests: requests}
 }
@@ -67,6 +72,7 @@ func (s handlerSite) expectRedirect(target, want string, headers ...string) {
 }
 
 const (
+	compatSetting   = `COCACHE_COMPAT: "0.5"`
 	shopHost        = "Host: shop.test"
 	fetchFromOrigin = `return fetch(env.origin + url.pathname + url.search)`
 	redirectToHTTPS = `if (url.protocol !== "https:") { url.protocol = "https:"; return Response.redirect(url.href, 301) } `
@@ -74,23 +80,26 @@ const (
 
 func TestHandlersForTheStandInGetTheirPage(t *testing.T) {
 	t.Parallel()
-	for name, code := range map[string]string{
-		"sets the host":            `url.host = env.host; return fetch(url)`,
-		"copies the request":       `url.host = env.host; return fetch(new Request(url, request))`,
-		"sets the name and port":   `[url.hostname, url.port] = env.host.split(":"); return fetch(url, { headers: request.headers })`,
-		"names its origin":         fetchFromOrigin,
-		"resolves a path":          `return fetch(new URL(url.pathname + url.search, env.origin), request)`,
-		"replaces the stand-in":    `return fetch(request.url.replace("https://loader.invalid", env.origin))`,
-		"replaces a pattern":       `return fetch(request.url.replace(/^https:\/\/[^/]+/, env.origin))`,
-		"compares the host":        `if (url.hostname !== "loader.invalid") throw new Error("other host"); ` + fetchFromOrigin,
-		"redirects to HTTPS":       redirectToHTTPS + fetchFromOrigin,
-		"redirects to a given one": `if (url.protocol !== "https:") return Response.redirect("https://www.test" + url.pathname); ` + fetchFromOrigin,
-		"refuses HTTP":             `if (url.protocol !== "https:") return new Response(null, { status: 403 }); ` + fetchFromOrigin,
+	for name, c := range map[string]struct{ code, settings string }{
+		"sets the host":          {code: `url.host = env.host; return fetch(url)`},
+		"copies the request":     {code: `url.host = env.host; return fetch(new Request(url, request))`},
+		"sets the name and port": {code: `[url.hostname, url.port] = env.host.split(":"); return fetch(url, { headers: request.headers })`},
+		"names its origin":       {code: fetchFromOrigin},
+		"resolves a path":        {code: `return fetch(new URL(url.pathname + url.search, env.origin), request)`},
+		"replaces the stand-in":  {code: `return fetch(request.url.replace("https://loader.invalid", env.origin))`},
+		"compares the host":      {code: `if (url.hostname !== "loader.invalid") throw new Error("other host"); ` + fetchFromOrigin},
+		"replaces a pattern":     {`return fetch(request.url.replace(/^https:\/\/[^/]+/, env.origin))`, compatSetting},
+		"redirects to HTTPS":     {redirectToHTTPS + fetchFromOrigin, compatSetting},
+		"refuses HTTP":           {`if (url.protocol !== "https:") return new Response(null, { status: 403 }); ` + fetchFromOrigin, compatSetting},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := startHandler(t, code, "")
-			for _, host := range []string{"shop.test", "shop.test:8080", s.originHost} {
+			s := startHandlerWith(t, c.code, "", c.settings)
+			hosts := []string{"shop.test", "shop.test:8080"}
+			if c.settings != "" { // otherwise the client would choose the server
+				hosts = append(hosts, s.originHost)
+			}
+			for _, host := range hosts {
 				for range 2 {
 					s.expect("GET /a%20b?c", http.StatusOK, "origin /a%20b?c", "Host: "+host)
 				}
@@ -100,75 +109,58 @@ func TestHandlersForTheStandInGetTheirPage(t *testing.T) {
 	}
 }
 
-func TestHandlerRedirectsToHTTPSWhereThatIsNoLoop(t *testing.T) {
+func TestEachForwardedSchemeHasItsOwnEntry(t *testing.T) {
 	t.Parallel()
-	const code = `if (url.pathname === "/always") return Response.redirect("https://" + url.host + "/always"); ` + redirectToHTTPS +
-		`return url.pathname === "/old" ? Response.redirect(new URL("/new", url).href) : new Response(request.url)`
-	s := startHandler(t, code, "")
-	s.expect("GET /", http.StatusOK, "https://shop.test/", shopHost)
-	s.expect("GET /", http.StatusOK, "https://other.test/", "Host: other.test")
-	s.expectRedirect("/old", "/new", shopHost)
-	s.expectRedirect("/always", "https://shop.test/always", shopHost)
-	servicetest.Eventually(t, "the namespace's log names the remedy once", func() bool {
-		return strings.Count(s.call("GET", "app/logs", ""), "is called again with https") == 1
-	})
+	const code = redirectToHTTPS + fetchFromOrigin
+	for _, listener := range []string{"", "trusted-proxies: 127.0.0.0/8"} {
+		s := startHandler(t, code, listener)
+		for range 2 { // before and after an invalidation
+			for _, scheme := range []string{"http", "http, https", "ftp", "https://other.test/?", ""} {
+				s.expectRedirect("/a", "https://shop.test/a", shopHost, "X-Forwarded-Proto: "+scheme)
+			}
+			for _, scheme := range []string{"https", "HTTPS", "https, http"} {
+				s.expect("GET /a", http.StatusOK, "origin /a", shopHost, "X-Forwarded-Proto: "+scheme)
+			}
+			s.expectRedirect("/a", "https://shop.test/a", shopHost)
+			s.expectRequests(1)
+			s.call("DELETE", "app/keys/"+url.PathEscape("/a"), "")
+		}
+	}
+}
 
-	s = startHandler(t, code, "trusted-proxies: 127.0.0.0/8")
-	for range 2 {
-		s.expectRedirect("/a", "https://shop.test/a", shopHost, "X-Forwarded-Proto: http")
-		s.expect("GET /a", http.StatusOK, "https://shop.test/a", shopHost, "X-Forwarded-Proto: https")
+func TestOnlyAListenerWithoutProxiesBelievesAnyClientsScheme(t *testing.T) {
+	t.Parallel()
+	for listener, want := range map[string]string{"": "https://shop.test/", "trusted-proxies: 192.0.2.0/24": "http://shop.test/"} {
+		s := startHandler(t, `return new Response(request.url)`, listener)
+		s.expect("GET /", http.StatusOK, want, shopHost, "X-Forwarded-Proto: https", "X-Forwarded-Host: other.test")
 	}
 }
 
 func TestHostHeaderDoesNotChooseAnOriginThatTheHandlerNames(t *testing.T) {
 	t.Parallel()
-	s := startHandler(t, `switch (url.pathname) {
-		case "/link": return new Response(await (await fetch(env.origin + "/page")).text() + " for " + request.url)
-		case "/both": await fetch(env.origin + "/page"); return fetch("https://" + url.host + "/internal")
-		case "/https": url.protocol = "https:"; return fetch(url)
-		case "/checked": if (url.host !== env.host) return new Response("unknown host")
+	s := startHandler(t, `if (url.pathname === "/named") return fetch(env.origin + "/page")
+		if (url.pathname === "/https") url.protocol = "https:"
+		return fetch(url)`, "")
+	for _, path := range []string{"/internal", "/https", "/named"} {
+		for _, scheme := range []string{"http", "https"} {
+			s.expect("GET "+path, http.StatusBadGateway, "", "Host: "+s.originHost, "X-Forwarded-Proto: "+scheme)
 		}
-		return fetch(request)`, "")
-	host := "Host: " + s.originHost
-	for _, path := range []string{"/internal", "/https", "/checked"} {
-		s.expect("GET "+path, http.StatusBadGateway, "", host)
 	}
 	s.expectRequests(0)
-	s.expect("GET /both", http.StatusBadGateway, "", host)
-	s.expectRequests(1) // for /page
-	s.expect("GET /link", http.StatusOK, "origin /page for http://"+s.originHost+"/link", host)
-	s.expect("GET /link", http.StatusOK, "origin /page for http://shop.test/link", shopHost)
+	s.expect("GET /named", http.StatusOK, "origin /page", shopHost)
 }
 
-func TestHandlerThatExpectsNoRedirectGetsItsPage(t *testing.T) {
+func TestHandlersRequestFollowsRedirectsOnlyWithTheSetting(t *testing.T) {
 	t.Parallel()
-	s := startHandler(t, `const response = await fetch(new Request(env.origin + url.pathname, request))
-		if (url.search === "" || response.ok) return response
-		if (url.search === "?throw") throw new Error("status " + response.status)
-		return new Response(null, { status: 502 })`, "")
-	s.expect("GET /moved?throw", http.StatusOK, "origin /page", shopHost)
-	s.expect("GET /moved?502", http.StatusOK, "origin /page", shopHost)
-	s.requests.Store(0)
+	const code = `const response = await fetch(new Request(env.origin + url.pathname, request))
+		return response.ok ? response : new Response("origin problem", { status: 502 })`
+	s := startHandler(t, code, "")
+	s.expect("GET /moved", http.StatusBadGateway, "origin problem", shopHost)
+	s.expectRequests(1)
 
-	s.expectRedirect("/moved", "/page", shopHost)
-	s.expect("GET /forbidden", http.StatusForbidden, "", shopHost)
-	s.expect("GET /forbidden?throw", http.StatusBadGateway, "", shopHost)
-	s.expectRequests(3) // none of these calls is repeated
-}
-
-func TestHandlerIsNotCalledAgainAfterAWriteOrASuccess(t *testing.T) {
-	t.Parallel()
-	s := startHandler(t, `if (url.pathname === "/optional") {
-			await fetch("https://shop.test/banner").catch(() => {})
-			return fetch(env.origin + "/" + url.hostname)
-		}
-		await fetch(env.origin + "/moved", { method: "POST", redirect: "manual" })
-		if (url.pathname === "/away") return Response.redirect("https://docs.test/away")
-		throw new Error("unexpected redirect")`, "")
-	s.expect("GET /optional", http.StatusOK, "origin /shop.test", shopHost)
-	s.expectRedirect("/away", "https://docs.test/away", shopHost)
-	s.expect("GET /order", http.StatusBadGateway, "", shopHost)
-	s.expectRequests(3)
+	s = startHandlerWith(t, code, "", compatSetting)
+	s.expect("GET /moved", http.StatusOK, "origin /page", shopHost)
+	s.expectRequests(2)
 }
 
 func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {
@@ -176,7 +168,7 @@ func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {
 	var moved atomic.Bool
 	var pages atomic.Int32
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/always" || r.URL.Path == "/page" && moved.Load() {
+		if r.URL.Path == "/page" && moved.Load() {
 			http.Redirect(w, r, "/login", http.StatusFound)
 			return
 		}
@@ -195,12 +187,6 @@ func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {
 	servicetest.Eventually(t, "the handler has rejected the redirect", func() bool {
 		in.expect("GET /page", http.StatusOK, "/page1")
 		return strings.Contains(in.log.String(), "status 302")
-	})
-	if r := in.expect("GET /always", http.StatusOK, "/login2"); r.Header.Get("Cocache-Nonce") != "" {
-		t.Errorf("the client gets %v", r.Header)
-	}
-	servicetest.Eventually(t, "a page that has needed the redirect before is renewed", func() bool {
-		return in.expect("GET /always", http.StatusOK, "/login").Body != "/login2"
 	})
 }
 

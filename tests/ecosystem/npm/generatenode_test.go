@@ -87,6 +87,9 @@ var corrections = map[string][][2]string{
 		{"function compare(target, start, end, thisStart, thisEnd) {",
 			`$& for (const n of [start, end, thisStart, thisEnd]) if (n !== undefined) checkInteger(n, "position");`},
 	},
+	// A script may lack these two globals.
+	"path-browserify/index.js": {{"process.cwd()", `require("./node-process.cjs").process.cwd()`}},
+	"node/querystring.mjs":     {{"globalThis.Buffer", `require("./node-buffer.cjs").Buffer`}},
 	"node/url.mjs": {
 		{"class Url {", "class Url { protocol; slashes; auth; host; port; hostname; hash; search; query; pathname; path;"}, // Node's order
 		{"[DeprecationWarning] [unenv] [node:url] ", "DeprecationWarning "},

@@ -18,7 +18,6 @@ var respellings = []struct {
 	{lazy.Regexp(`^(\d{4}-\d\d-\d\d)-(\d\d:\d\d:)`), "$1 $2"},                      // 2024-03-05-09:07:09
 	{lazy.Regexp(`(\d.*\D\d\d?:\d\d:\d\d),(\d)`), "$1.$2"},                         // 09:07:09,5
 	{lazy.Regexp(`T[\d:.]+[+-]\d\d$`), "$0:00"},                                    // T09:07:09+01
-	{lazy.Regexp(`^(\d\d?)[-/. ]((?:19|20)\d\d)$`), "$2/$1"},                       // 03/2024
 	{lazy.Regexp(`(:\d\d(?:\.\d+)?)[,.]?([A-Za-z( ]|$)`), "$1 $2"},                 // 9:07PM
 	{lazy.Regexp(`(?i)\b((?:1[3-9]|2[0-3]):[\d:.]+) +pm`), "$1"},                   // 13:07 PM
 	{lazy.Regexp(` - `), " "},                                                      // March 5, 2024 - 09:07
@@ -29,28 +28,26 @@ var respellings = []struct {
 	{lazy.Regexp(`(?i)\beest\b`), "GMT+0300"},
 }
 
-// dottedDate matches 05.03.2024. Its writers put the day first, but V8's rules would take that for the month.
-var dottedDate = lazy.Regexp(`(?:^|[^\d.])\d\d?\.\d\d?\.\d`)
+var isoDate = lazy.Regexp(`^\d{4}-\d\d(?:-\d\d(?:\D|$)|\+|-\d\d:)`)
 
-// ParseVariant reads a date that Parse rejects only for its notation. The date must have a year.
+// ParseVariant reads a date that Parse rejects only for its notation. The date must have one meaning, so it is
+// in ISO 8601, or has a year and a month's name. A script may have its own parser for a text such as 05/03/2024.
 func ParseVariant(text string) (int64, bool) {
-	if len(text) > maxVariantLength || dottedDate().MatchString(text) {
+	if len(text) > maxVariantLength {
 		return 0, false
 	}
+	isISO := isoDate().MatchString(text)
 	for _, r := range respellings {
 		text = r.pattern().ReplaceAllString(text, r.replacement)
 		var p parser
 		if ms, ok := p.parse(text); ok {
-			return ms, p.hasYear()
+			return ms, isISO || p.hasMonthNameAndYear()
 		}
 	}
 	return 0, false
 }
 
-func (p *parser) hasYear() bool {
-	fields := p.date.count
-	if p.namedMonth != 0 {
-		fields++
-	}
-	return fields >= 3 || p.date.values[0] > 31
+// hasMonthNameAndYear is false with three numbers, where a word such as "mar." may be a weekday.
+func (p *parser) hasMonthNameAndYear() bool {
+	return p.namedMonth != 0 && (p.date.count == 2 || p.date.count == 1 && p.date.values[0] > 31)
 }

@@ -1,15 +1,11 @@
-// Package featuretest rewrites a script's tests of whether something exists. They must not find two kinds of values
-// that the rest of the script can use:
-//
-//   - A stand-in is a function of Node's that only throws. Packages extend or wrap such functions without calling them.
-//   - The global process would keep a shim from running. The shim's members are merged into it.
+// Package featuretest rewrites a script's tests of whether something exists, so that they do not find a stand-in.
+// That is a function of Node's that only throws. Packages extend or wrap such functions without calling them.
 //
 // The syntax only selects the places. The platform's features.cjs decides by the values that it gets there.
 package featuretest
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
@@ -24,10 +20,10 @@ const Global = "__cocacheFeatures"
 
 // Rewrite changes a tree of esbuild's output. standIns has the names that stand-ins may have, and may be empty.
 func Rewrite(tree *ast.Program, standIns []string) {
-	if len(standIns) == 0 && !strings.Contains(tree.File.Source(), "process") {
+	if len(standIns) == 0 {
 		return
 	}
-	r := rewriter{standIns: standIns, targets: map[any]ast.Expression{}, isEdited: map[*ast.Expression]bool{}}
+	r := rewriter{standIns: standIns, isEdited: map[*ast.Expression]bool{}}
 	syntaxtree.Inspect(tree.Body, r.visit)
 	for _, edit := range r.edits {
 		edit()
@@ -37,7 +33,6 @@ func Rewrite(tree *ast.Program, standIns []string) {
 // rewriter collects edits, so that its walk does not meet its own code.
 type rewriter struct {
 	standIns []string
-	targets  map[any]ast.Expression // the left sides of assignments, by their right sides
 	edits    []func()
 	isEdited map[*ast.Expression]bool
 }
@@ -52,56 +47,40 @@ func (r *rewriter) edit(place *ast.Expression, apply func()) {
 // visit needs no case for ??, ??= and ||=, which esbuild has rewritten.
 func (r *rewriter) visit(node any) bool {
 	switch n := node.(type) {
-	case *ast.AssignExpression:
-		r.targets[n.Right] = n.Left
 	case *ast.IfStatement:
-		r.visitCondition(n, &n.Test, n.Consequent, n.Alternate)
+		r.visitCondition(&n.Test)
 	case *ast.ConditionalExpression:
-		r.visitCondition(n, &n.Test, &n.Consequent, &n.Alternate)
+		r.visitCondition(&n.Test)
 	case *ast.UnaryExpression:
-		r.visitCondition(n, new(ast.Expression(n)), nil, nil)
+		r.visitCondition(new(ast.Expression(n)))
 	case *ast.BinaryExpression:
-		switch n.Operator {
-		case token.LOGICAL_AND:
-			r.visitCondition(n, &n.Left, &n.Right, nil)
-		case token.LOGICAL_OR:
-			r.visitCondition(n, &n.Left, nil, &n.Right)
-		default:
-			r.visitCondition(n, new(ast.Expression(n)), nil, nil)
+		if n.Operator == token.LOGICAL_AND || n.Operator == token.LOGICAL_OR {
+			r.visitCondition(&n.Left)
+		} else {
+			r.visitCondition(new(ast.Expression(n)))
 		}
 	}
 	return true
 }
 
-// visitCondition takes the condition of a node, and the code that runs for each outcome.
-func (r *rewriter) visitCondition(node any, condition *ast.Expression, ifTrue, ifFalse any) {
-	for _, p := range probesOf(condition, true) {
-		isProcess := p.name == "process" || p.name == "env" && p.owner != nil
-		switch {
-		case slices.Contains(r.standIns, p.name):
-			r.filter(p, "unlessStandIn")
-		case isProcess && p.ifExists:
-			r.findShims(p, node, ifFalse)
-		case isProcess:
-			r.findShims(p, node, ifTrue)
+func (r *rewriter) visitCondition(condition *ast.Expression) {
+	for _, p := range probesOf(condition) {
+		if slices.Contains(r.standIns, p.name) {
+			r.hideStandIn(p)
 		}
 	}
 }
 
-// filter passes a probe's value to a function of Global, which may hide it. An owner that is a variable follows.
-func (r *rewriter) filter(p probe, function string) {
+// hideStandIn passes a probe's value to a function of Global, which hides it if it is a stand-in.
+func (r *rewriter) hideStandIn(p probe) {
 	r.edit(p.slot, func() {
 		value := *p.slot
 		at := value.Idx0()
 		if p.operator == token.IN {
-			*p.slot = call("within", value, literal(p.name, at), helper(function, at))
+			*p.slot = call("within", value, literal(p.name, at))
 			return
 		}
-		var owner []ast.Expression
-		if variable, ok := stored(p.owner).(*ast.Identifier); ok {
-			owner = append(owner, variable)
-		}
-		*p.slot = call(function, value, owner...)
+		*p.slot = call("unlessStandIn", value)
 		if _, isVariable := value.(*ast.Identifier); isVariable && p.operator == token.TYPEOF { // it may be undeclared
 			typeOf := &ast.UnaryExpression{Operator: token.TYPEOF, Idx: at, Operand: value}
 			*p.slot = &ast.ConditionalExpression{

@@ -9,78 +9,71 @@ import (
 type probe struct {
 	slot     *ast.Expression // the value, or the right side of `in`
 	name     string          // of the variable or property; empty if it is computed
-	owner    ast.Expression  // the object with the property; nil for a variable
 	operator token.Token     // TYPEOF, IN or zero
-	ifExists bool            // the condition's outcome if the value exists
 }
 
-// probesOf returns the probes of a condition. ifExists is false within a negation.
-func probesOf(slot *ast.Expression, ifExists bool) []probe {
+// probesOf returns the probes of a condition.
+func probesOf(slot *ast.Expression) []probe {
 	switch e := (*slot).(type) {
 	case *ast.UnaryExpression:
 		switch e.Operator {
 		case token.NOT:
-			return probesOf(&e.Operand, !ifExists)
+			return probesOf(&e.Operand)
 		case token.TYPEOF:
-			owner, name := reference(e.Operand)
-			return []probe{{slot: &e.Operand, name: name, owner: owner, operator: token.TYPEOF, ifExists: ifExists}}
+			return []probe{{slot: &e.Operand, name: nameOf(e.Operand), operator: token.TYPEOF}}
 		}
 	case *ast.BinaryExpression:
-		return binaryProbes(e, ifExists)
+		return binaryProbes(e)
 	}
-	if owner, name := reference(*slot); name != "" {
-		return []probe{{slot: slot, name: name, owner: owner, ifExists: ifExists}}
+	if name := nameOf(*slot); name != "" {
+		return []probe{{slot: slot, name: name}}
 	}
 	return nil
 }
 
-func binaryProbes(e *ast.BinaryExpression, ifExists bool) []probe {
+func binaryProbes(e *ast.BinaryExpression) []probe {
 	switch e.Operator {
 	case token.LOGICAL_AND, token.LOGICAL_OR:
-		return append(probesOf(&e.Left, ifExists), probesOf(&e.Right, ifExists)...)
+		return append(probesOf(&e.Left), probesOf(&e.Right)...)
 	case token.IN:
 		if name := text(e.Left); name != "" {
-			return []probe{{slot: &e.Right, name: name, owner: e.Right, operator: token.IN, ifExists: ifExists}}
+			return []probe{{slot: &e.Right, name: name, operator: token.IN}}
 		}
-	case token.EQUAL, token.STRICT_EQUAL, token.GREATER: // a minifier writes typeof x > "u"
-		return comparedProbes(e, ifExists)
-	case token.NOT_EQUAL, token.STRICT_NOT_EQUAL, token.LESS:
-		return comparedProbes(e, !ifExists)
+	case token.EQUAL, token.STRICT_EQUAL, token.NOT_EQUAL, token.STRICT_NOT_EQUAL,
+		token.GREATER, token.LESS: // a minifier writes typeof x > "u"
+		return comparedProbes(e)
 	}
 	return nil
 }
 
-// comparedProbes takes a comparison for an equality.
-func comparedProbes(e *ast.BinaryExpression, ifExists bool) []probe {
+// comparedProbes finds a comparison of a type with its name, or of a value with null or undefined.
+func comparedProbes(e *ast.BinaryExpression) []probe {
 	for _, sides := range [][2]*ast.Expression{{&e.Left, &e.Right}, {&e.Right, &e.Left}} {
 		value, constant := sides[0], *sides[1]
-		switch typeName := text(constant); {
-		case isUnary(*value, token.TYPEOF) && typeName != "":
-			return probesOf(value, ifExists == (typeName != "undefined" && typeName != "u"))
-		case isNullish(constant):
-			return probesOf(value, !ifExists)
+		if isUnary(*value, token.TYPEOF) && text(constant) != "" || isNullish(constant) {
+			return probesOf(value)
 		}
 	}
 	return nil
 }
 
-// reference returns the name of a variable or a property, and the latter's object.
-func reference(e ast.Expression) (owner ast.Expression, name string) {
+// nameOf returns the name of a variable or a property, or the empty string.
+func nameOf(e ast.Expression) string {
 	switch e := e.(type) {
 	case *ast.Identifier:
-		return nil, e.Name.String()
+		return e.Name.String()
 	case *ast.DotExpression:
-		return e.Left, e.Identifier.Name.String()
+		return e.Identifier.Name.String()
 	case *ast.BracketExpression:
-		return e.Left, text(e.Member)
+		return text(e.Member)
 	case *ast.AssignExpression: // esbuild keeps the left side of ?? and ?. in a variable
-		return reference(e.Right)
+		return nameOf(e.Right)
 	case *ast.ConditionalExpression: // and writes a?.b as a == null ? void 0 : a.b
 		if isNullish(e.Consequent) {
-			return reference(e.Alternate)
+			return nameOf(e.Alternate)
 		}
 	}
-	return nil, ""
+	return ""
 }
 
 // text returns the value of a string literal, or the empty string.

@@ -5,7 +5,7 @@
  * @typedef {{functions?: string[], objects?: string[], constants?: Members}} Exports
  */
 
-/** @type {{allowsFallbacks: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
+/** @type {{allowsFallbacks: boolean, actsAsRelease05: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
 const native = require("native");
 const { refuse, unsupported } = require("./node-unsupported.cjs");
 
@@ -61,7 +61,10 @@ const implementations = {
   "stream/promises": () => require("./node-stream.cjs").Stream.promises,
   "stream/web": () => ({ ...require("./streams.cjs"), ...require("./transforms.cjs") }),
   string_decoder: () => require("./node-decoder.cjs"),
-  timers: () => pick(globalThis, "setTimeout clearTimeout setInterval clearInterval setImmediate clearImmediate"),
+  timers: () => ({
+    ...pick(globalThis, "setTimeout clearTimeout setInterval clearInterval"),
+    ...pick(require("./node-timers.cjs"), "setImmediate clearImmediate"),
+  }),
   "timers/promises": () => require("./node-timers.cjs").promises,
   tty: () => ({ isatty: () => false }),
   url: () => require("./node-util.cjs").url(),
@@ -97,17 +100,21 @@ function complete(name) {
 /** @type {Record<string, object>} */
 const loaded = Object.create(null);
 
+/** @param {string} name @returns {boolean} whether the module has neither a function that works nor a constant */
+const isHollow = (name) => !implementations[name] && Object.keys(native.exportsOf(name).constants ?? {}).length === 0;
+
 /**
  * @param {string} specifier
- * @param {unknown} [use] "optional" if the importer tests for a module whose main parts do not work
+ * @param {unknown} [use] "optional" if the importer is prepared to do without the module
  * @returns {object}
  */
 function load(specifier, use) {
-  if (!native.isBuiltin(specifier) || use === "optional" && native.allowsFallbacks) {
+  const name = specifier.startsWith("node:") ? specifier.slice("node:".length) : specifier;
+  const mayBeAbsent = use === "optional" && native.allowsFallbacks;
+  if (!native.isBuiltin(specifier) || mayBeAbsent && (native.actsAsRelease05 || isHollow(name))) {
     const error = new Error(`Cannot find module '${specifier}': it is neither bundled nor provided by cocache`);
     throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
   }
-  const name = specifier.startsWith("node:") ? specifier.slice("node:".length) : specifier;
   return loaded[name] ??= aliases[name]?.() ?? complete(name);
 }
 

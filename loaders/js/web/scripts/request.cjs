@@ -3,7 +3,6 @@
  * @type {{
  *   send(url: string, init: object, fromContext: boolean): {response: Promise<InstanceType<typeof Body>>, cancel(): void},
  *   checkIntegrity(body: ArrayBuffer | undefined, metadata: string): void,
- *   warn(message: string): void,
  * }}
  */
 const native = require("native");
@@ -202,17 +201,6 @@ async function fetch(input, init, fromContext) {
   return response;
 }
 
-/** @type {ProxyHandler<object>} for the prototype of cf, because structuredClone refuses a proxy itself */
-const warnOfMissing = {
-  get(target, name, receiver) {
-    if (typeof name === "string" && name !== "then" && !(name in target)) {
-      native.warn(`request.cf.${name} is undefined, because clients share a cached response; if the result depends on it, ` +
-        'read a header that the route lists in loader-headers, or else begin the script with "use fallbacks"');
-    }
-    return Reflect.get(target, name, receiver);
-  },
-};
-
 /**
  * Returns the request of a fetch handler. As on Cloudflare Workers, forwarding it passes redirects on to the client.
  * cf is empty, because all that the service could put there describes one client, and is not part of the entry's key.
@@ -221,8 +209,7 @@ const warnOfMissing = {
  * @param {Record<string, string>} headers
  */
 function incoming(url, host, headers) {
-  const cf = Object.create(new Proxy({}, warnOfMissing));
-  const init = { [parsedURL]: url, headers: { ...headers, host }, redirect: /** @type {const} */ ("manual"), cf };
+  const init = { [parsedURL]: url, headers: { ...headers, host }, redirect: /** @type {const} */ ("manual"), cf: {} };
   return new Request(url, init);
 }
 
