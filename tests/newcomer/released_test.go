@@ -15,7 +15,7 @@ import (
 func TestReleasedGuides(t *testing.T) {
 	released.OptIn(t)
 	prereq.Program(t, "curl", "install the package curl")
-	bin := filepath.Dir(servicetest.Build(t))
+	plainBin, compatBin := filepath.Dir(servicetest.Build(t)), filepath.Dir(servicetest.Build(t, released.CompatFlag))
 	examples := map[released.Release]*exampleProject{}
 	for _, release := range released.LastThree() {
 		examples[release] = &exampleProject{source: release.Source(t), binary: release.Binary(t), dir: t.TempDir(), bin: t.TempDir()}
@@ -34,6 +34,10 @@ func TestReleasedGuides(t *testing.T) {
 	released.RunFiles(t, root, "docs/*/*.md", essence, func(t *testing.T, file released.File) {
 		example := examples[file.Release]
 		g, _ := guideOf(servicetest.ReadFile(t, filepath.Join(example.source, file.Name)))
+		bin := plainBin
+		if file.NeedsCompat() {
+			bin = compatBin
+		}
 		g.follow(t, file, bin+":"+example.bin, example)
 	})
 }

@@ -107,7 +107,7 @@ func (p *process) probe(addr, path string) error {
 
 // command is cocache-run with the script's environment, in the script's folder.
 func command(ts *testscript.TestScript, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(binaries, "cocache-run"), args...)
+	cmd := exec.Command(filepath.Join(stateOf(ts).bin, "cocache-run"), args...)
 	cmd.Dir = ts.MkAbs(".")
 	for _, name := range []string{"PATH", "HOME", "TMPDIR", "SETTING", "OTEL_TRACES_EXPORTER", "COCACHE_ADMIN", "COCACHE_ADMIN_TOKEN"} {
 		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))

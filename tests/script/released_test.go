@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/released"
+	"github.com/cocache/cocache/tests/support/servicetest"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
@@ -21,9 +22,19 @@ func TestReleasedScripts(t *testing.T) {
 		}
 		return script
 	}
+	compatBin := filepath.Dir(servicetest.Build(t, released.CompatFlag))
+	probe := servicetest.WriteFile(t, t.TempDir(), "probe.js", "export const load = () => typeof process")
+	got := servicetest.Shell{}.Run(t, filepath.Join(compatBin, "cocache-run"), "loader", "call", "--timeout=30s", probe, "k")
+	if !strings.Contains(got, "undefined") { // the linker ignores a flag for a variable that does not exist
+		t.Fatalf("with %s, typeof process is %s", released.CompatFlag, got)
+	}
 	released.RunFiles(t, sources, "tests/script/testdata/*.txtar", essence, func(t *testing.T, file released.File) {
 		root := file.Release.Source(t)
-		params := scriptParams(root)
+		bin := binaries
+		if file.NeedsCompat() {
+			bin = compatBin
+		}
+		params := scriptParams(root, bin)
 		params.Files, params.ContinueOnError = []string{filepath.Join(root, file.Name)}, true
 		script := &recordedScript{T: t}
 		testscript.RunT(script, params)

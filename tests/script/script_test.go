@@ -85,17 +85,17 @@ func buildAndRun(m *testing.M) int {
 
 func TestScript(t *testing.T) {
 	servicetest.DependOnSources(t)
-	params := scriptParams(sources)
+	params := scriptParams(sources, binaries)
 	params.Dir = "testdata"
 	testscript.Run(t, params)
 }
 
-// scriptParams takes the examples from the source tree at root.
-func scriptParams(root string) testscript.Params {
+// scriptParams takes the examples from the source tree at root, and cocache-run from the directory bin.
+func scriptParams(root, bin string) testscript.Params {
 	return testscript.Params{
 		RequireUniqueNames: true,
 		Setup: func(e *testscript.Env) error {
-			e.Setenv("PATH", binaries+string(os.PathListSeparator)+e.Getenv("PATH"))
+			e.Setenv("PATH", bin+string(os.PathListSeparator)+e.Getenv("PATH"))
 			// Only root can create the default home, /no-home. The service warns unless its cache is private.
 			home := e.T().(testing.TB).TempDir()
 			if err := os.Chmod(home, 0o700); err != nil {
@@ -105,7 +105,7 @@ func scriptParams(root string) testscript.Params {
 			e.Setenv("EXAMPLES", filepath.Join(root, "examples"))
 			e.Setenv("NS", "/v1/namespaces")
 			e.Values[stateKey{}] = &state{
-				t: e.T().(testing.TB), processes: map[string]*process{}, asked: map[string]*asked{},
+				t: e.T().(testing.TB), bin: bin, processes: map[string]*process{}, asked: map[string]*asked{},
 				redis: map[string]*redisServer{}, origins: map[string]*origin{},
 			}
 			return nil
@@ -126,6 +126,7 @@ func scriptParams(root string) testscript.Params {
 // state is what one script has running. Its commands run one at a time.
 type state struct {
 	t         testing.TB
+	bin       string // the directory of cocache-run
 	processes map[string]*process
 	asked     map[string]*asked // begun requests
 	answers   []answer          // of the last request

@@ -37,6 +37,12 @@ type File struct {
 	excuses map[string]*excuse // by line number
 }
 
+// CompatFlag builds today's binary so that every script has the setting COCACHE_COMPAT: "0.5".
+const CompatFlag = "-ldflags=-X=github.com/cocache/cocache/loaders/js/internal/compat.defaultValue=0.5"
+
+// NeedsCompat reports whether the file must run with a binary that was built with CompatFlag.
+func (f File) NeedsCompat() bool { return !f.Release.AtLeast("0.6.0") }
+
 // OptIn skips a test unless -run names it. The compat suite does that, so other suites do not repeat the test.
 func OptIn(t *testing.T) {
 	t.Helper()

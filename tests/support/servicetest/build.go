@@ -12,11 +12,11 @@ import (
 )
 
 // Build compiles cocache-run from the working tree and returns its path. The binary has the race
-// detector if the test has.
-func Build(t testing.TB) string {
+// detector if the test has. The flags are those of go build.
+func Build(t testing.TB, flags ...string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "cocache-run")
-	if err := BuildTo(binary); err != nil {
+	if err := BuildTo(binary, flags...); err != nil {
 		t.Fatal(err)
 	}
 	DependOnSources(t)
@@ -27,10 +27,11 @@ func Build(t testing.TB) string {
 //
 // Unlike go build, go run keeps the executable in the build cache, so it is linked only once for all
 // test packages.
-func BuildTo(binary string) error {
+func BuildTo(binary string, flags ...string) error {
 	info, _ := debug.ReadBuildInfo() // a test binary always has it
 	race := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
-	build := exec.Command("go", "run", fmt.Sprint("-race=", race), "-exec=cp", "github.com/cocache/cocache/cmd/cocache-run", binary)
+	arguments := append([]string{"run", fmt.Sprint("-race=", race), "-exec=cp"}, flags...)
+	build := exec.Command("go", append(arguments, "github.com/cocache/cocache/cmd/cocache-run", binary)...)
 	if race {
 		build.Env = append(build.Environ(), "CGO_ENABLED=1")
 	}

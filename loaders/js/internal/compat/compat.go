@@ -3,7 +3,10 @@
 // One text can need opposite behavior in that release and in later ones, so only its owner can choose.
 package compat
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // Setting is a name among a loader's settings, and Release05 is its only value.
 const (
@@ -11,8 +14,12 @@ const (
 	Release05 = "0.5"
 )
 
+// defaultValue is empty, except in the binary that runs the tests of release 0.5.0, whose files cannot be edited.
+// The linker sets it there.
+var defaultValue string
+
 // IsSet reports whether settings ask for the environment of release 0.5.0.
-func IsSet(settings map[string]string) bool { return settings[Setting] == Release05 }
+func IsSet(settings map[string]string) bool { return cmp.Or(settings[Setting], defaultValue) == Release05 }
 
 // Check returns an error if the setting has another value.
 func Check(settings map[string]string) error {
