@@ -250,7 +250,7 @@ metrics:                                     # Prometheus metrics
   #   drop-set-cookie: true                  # remove Set-Cookie from the route's responses, so that they can be cached
   ## networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)
   #   purge: 10.0.0.0/8
-  ## secret that a PURGE must have in the header X-Purge-Secret; while it is empty, every PURGE is refused; off trusts the addresses alone
+  ## secret that a PURGE must have in the header X-Purge-Secret; a tenant writes a secret's placeholder; while it is empty, every PURGE is refused; off trusts the addresses alone
   #   purge-secret: "$${PURGE_SECRET:-}"
   ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)
   #   credentials: key

@@ -107,6 +107,8 @@ type reader struct {
 
 	databases []Database
 	copied    bool // other regions have the same definition, and one of them may replicate its databases
+
+	secrets map[string]string // the tenant's stored ones
 }
 
 func (r *reader) all(root *document.Node, c *Config) {

@@ -20,6 +20,7 @@ import (
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/internal/templates"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 )
 
 // maxRuleItems limits each list of a route, because every request goes through them. It also limits
@@ -47,8 +48,8 @@ func httpRouteFields(o *httploader.Options) field.Section {
 			Value: field.Unless(&o.DropSetCookie, field.Switch(&o.DropSetCookie))},
 		{Name: "purge", Doc: "networks (CIDR) of the clients that may invalidate with PURGE (default: PURGE goes to the origin)", Example: "10.0.0.0/8",
 			Value: ruleList(&o.Purge, endpoint.Networks(&o.Purge))},
-		{Name: "purge-secret", Doc: "secret that a PURGE must have in the header X-Purge-Secret; while it is empty, every PURGE is refused; " +
-			"off trusts the addresses alone", Example: "${PURGE_SECRET:-}", Needs: "purge", Value: purgeSecretValue(o)},
+		{Name: "purge-secret", Doc: "secret that a PURGE must have in the header X-Purge-Secret; a tenant writes a secret's placeholder; " +
+			"while it is empty, every PURGE is refused; off trusts the addresses alone", Example: "${PURGE_SECRET:-}", Needs: "purge", Value: purgeSecretValue(o)},
 		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
 				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
@@ -105,7 +106,7 @@ const minPurgeSecret = 16
 func purgeSecretValue(o *httploader.Options) field.Value {
 	v := field.SecretText(&o.PurgeSecret).Then(func(r *field.Reader, n *document.Node) {
 		o.NeedsPurgeSecret = true
-		if o.PurgeSecret != "" && len(o.PurgeSecret) < minPurgeSecret {
+		if o.PurgeSecret != "" && len(o.PurgeSecret) < minPurgeSecret && !placeholder.Occurs(o.PurgeSecret) {
 			r.Fail(n, "has %d characters, but needs at least %d", len(o.PurgeSecret), minPurgeSecret)
 		}
 	}).When(o.NeedsPurgeSecret)
@@ -116,6 +117,28 @@ func purgeSecretValue(o *httploader.Options) field.Value {
 		}
 	}
 	return v
+}
+
+// fillPurgeSecret replaces a placeholder in a route's purge-secret, whose node is n. If that gives no usable
+// secret, it leaves an empty one, which admits nobody. It only warns, because a secret's value must not make a
+// definition invalid.
+func (r *reader) fillPurgeSecret(n *document.Node, o *httploader.Options) {
+	written := o.PurgeSecret
+	if !placeholder.Occurs(written) {
+		return
+	}
+	o.PurgeSecret = ""
+	name, isPlaceholder := placeholder.Name(written)
+	switch value := r.secrets[name]; {
+	case !r.tenant:
+		r.Warn(n, "every PURGE is refused, because only a tenant's route can name a secret; use ${file:/path} or ${VAR}")
+	case !isPlaceholder || !secretNames.Pattern.MatchString(name):
+		r.Warn(n, `every PURGE is refused; write one placeholder and nothing else, such as "{{secret:NAME}}"`)
+	case len(value) < minPurgeSecret:
+		r.Warn(n, "every PURGE is refused until the secret %s is stored, with at least %d characters, with cocache-run secret put", name, minPurgeSecret)
+	default:
+		o.PurgeSecret = value
+	}
 }
 
 func harmlessValue(dst *httploader.Names) field.Value {

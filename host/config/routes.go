@@ -112,6 +112,9 @@ func (r *reader) checkRoutes(root *document.Node, c *Config) {
 
 // checkRouteTargets compares the routes of the list n with their namespaces.
 func (r *reader) checkRouteTargets(n *document.Node, c *Config) {
+	for i := range c.Routes {
+		r.fillPurgeSecret(n.Items[i].Get("purge-secret"), &c.Routes[i].HTTP)
+	}
 	for i, route := range c.Routes {
 		item := n.Items[i]
 		at := item.Get("namespace")

@@ -102,7 +102,7 @@ func (c *Config) ReadTenant(s plan.Screen, root *document.Node, secrets map[stri
 		r.namespaces = c.screenNamespaces(s, n, root.Get("routes"), secrets)
 	}
 	r.defaults, r.stored = s.Defaults(), !s.Strict
-	r.strict = s.Strict
+	r.strict, r.secrets = s.Strict, secrets
 	r.readNamespaces(own)
 	for _, name := range s.Offline {
 		r.types[name] = ""

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config/document"
+	"github.com/cocache/cocache/internal/secret/placeholder"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/runtime/units"
 )
@@ -63,6 +64,8 @@ func SecretText(dst *string) Value {
 		if *dst == n.Text && *dst != "" && !n.Literal {
 			if name, ok := strings.CutPrefix(n.Text, "$"); ok && variable.MatchString(strings.Trim(name, "()")) {
 				r.Warn(n, "$VAR and $(VAR) are not substituted, so this text itself is the secret; use ${VAR}")
+			} else if placeholder.Occurs(n.Text) {
+				r.Warn(n, "a placeholder is not replaced in this field; use ${file:/path} or ${VAR}")
 			} else {
 				r.Warn(n, "the secret is stored in plain text; use ${file:/path} or ${VAR}")
 			}

@@ -44,7 +44,7 @@ func (x *exchange) servePurge(proxy *httpcache.Proxy) *problem.Problem {
 	if !x.mayPurge() {
 		detail := "the route's purge list does not have this client's address; behind a load balancer, listen.proxy.trusted-proxies must list that"
 		if x.isInPurgeList() {
-			detail = "the header " + purgeSecretHeader + " must have the route's purge-secret, which must not be empty"
+			detail = "the header " + purgeSecretHeader + " must have the route's purge-secret, which must not be empty; a stored secret needs at least 16 characters"
 		}
 		return &problem.Problem{Status: http.StatusForbidden, Code: "purge-forbidden", Detail: detail}
 	}
