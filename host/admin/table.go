@@ -113,7 +113,7 @@ func routes() map[place]methods {
 		root + "namespaces": look(operation{name: "admin-namespaces", run: (*call).list, gives: Listing{}, long: true,
 			does: "List all namespaces with their statistics since this instance started. The command is `top`."}),
 		aNamespace: look(operation{name: "admin-namespace", run: (*call).describe, gives: NamespaceState{},
-			does: "Get a namespace's statistics and effective configuration."}),
+			does: "Get a namespace's statistics and effective configuration. An inline script is shown as its digest and size."}),
 		aNamespace + "/loader": look(operation{name: "admin-loader", run: (*call).loader, gives: LoaderState{},
 			does: "Get the status of a namespace's loader: its workers or Wasm instances, memory, restarts and exceeded " +
 				"limits."}),

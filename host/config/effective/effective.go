@@ -7,6 +7,8 @@
 package effective
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -37,10 +39,21 @@ func Of(c *config.Config) Value {
 	return v
 }
 
-// Namespace is one namespace; where its values came from is left out.
+// Namespace is one namespace, as an observer may see it: a script is shown as its digest and size.
+// Where its values came from is left out.
 func Namespace(ns config.Namespace) Value {
 	v, _ := of(ns.Name, ns.Value(), field.Value{}, nil)
+	v.hideScripts()
 	return v
+}
+
+func (v *Value) hideScripts() {
+	if v.is.Kind.Name == field.Script.Name {
+		v.Text = fmt.Sprintf("(script %.6x, %d bytes)", sha256.Sum256([]byte(v.Text)), len(v.Text))
+	}
+	for i := range v.Fields {
+		v.Fields[i].hideScripts()
+	}
 }
 
 // of is false for a field that is not there.

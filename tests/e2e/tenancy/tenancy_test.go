@@ -38,6 +38,14 @@ func TestFleet(t *testing.T) {
 		t.Parallel()
 		testSuspension(t, binary)
 	})
+	t.Run("purge secret", func(t *testing.T) {
+		t.Parallel()
+		testPurgeSecret(t, binary)
+	})
+	t.Run("observer", func(t *testing.T) {
+		t.Parallel()
+		testObserver(t, binary)
+	})
 	for _, mode := range []string{"standalone", "cluster", "embedded"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
