@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/sqlloader"
+	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/postgres"
 	"github.com/cocache/cocache/loaders/js"
@@ -173,7 +174,11 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	if err != nil {
 		fetch.Close()
 		databases.Close()
-		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, secrets.Error(err))
+		err = secrets.Error(err)
+		if requests := fetch.Counts(); requests.OK+requests.Failed > 0 || databases.WasQueried() {
+			err = &toplevel.ExternalError{Err: err}
+		}
+		return nil, fmt.Errorf("open loader of %s: %w", s.Namespace, err)
 	}
 	l := guarded{opened, fetch, databases, secrets, s.CPU}
 	if batch, ok := opened.(loader.BatchLoader); ok {

@@ -32,6 +32,7 @@ import (
 	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/sched"
+	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/loaders/wasm"
@@ -111,7 +112,8 @@ func (o *Opener) Open(ctx context.Context, cfg *config.Config, open Sources) (So
 
 // Start is Open for a service that has none yet. What keeps one program from running, such as
 // a back end that is away, is no reason to keep all others down: it is started again until it
-// runs, as one that ends later, and meanwhile its own loads fail.
+// runs, as one that ends later, and meanwhile its own loads fail. Likewise, a script or module
+// that fails after a request or a query gets a source from Defer.
 func (o *Opener) Start(ctx context.Context, cfg *config.Config) (Sources, error) {
 	return o.sources(ctx, cfg, nil, true)
 }
@@ -177,6 +179,9 @@ func (o *Opener) openAll(ctx context.Context, cfg *config.Config, open Sources, 
 		running.Go(func() {
 			slots <- struct{}{}
 			found[i], errs[i] = o.open(ctx, namespaces[i], how)
+			if patient && errors.As(errs[i], new(*toplevel.ExternalError)) && ctx.Err() == nil {
+				found[i], errs[i] = o.Defer(namespaces[i], cfg.Deploy, nil, func(context.Context) {}), nil
+			}
 			o.opened.Add(1)
 			<-slots
 		})

@@ -1,6 +1,6 @@
 // Package toplevel measures the top level of a script, which every load repeats unless the script's
 // state is pooled. A check asks for the measurement through its context, and the engine takes it
-// while it opens the script.
+// while it opens the script. The package also has the error of a top level that depends on an origin.
 package toplevel
 
 import (

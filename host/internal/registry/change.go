@@ -63,6 +63,8 @@ type update struct {
 	source     *loading.Source  // set in step 2
 	version    *Version         // set in step 3
 
+	startFailed bool // set in step 2 of a start, if the loader has failed after a request or a query
+
 	// Set in step 4; see routerules.go.
 	rulesUnrecorded bool // Redis has failed
 	rulesLinger     bool // requests still run under the rules of base, which have changed
@@ -84,6 +86,11 @@ func (r *Registry) Apply(ctx context.Context, cfg *config.Config) error {
 	}
 	for t := range r.tenants.all() {
 		t.outdate() // its plan may have changed
+	}
+	for _, u := range c.updates {
+		if u.startFailed { // the attempts continue, and are logged, without a load
+			r.background.Go(func() { _ = u.source.Await(r.deadline) })
+		}
 	}
 	if c.view.Generation == 1 && r.opts.Catalog != nil {
 		r.startTenants(ctx)
@@ -190,7 +197,8 @@ func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
 
 // openLoaders is step 2 for a configuration. An unchanged loader is kept. A configured loader that
 // cannot run fails the change. Deployed code that cannot run fails only its namespace's loads,
-// because a tenant must not be able to block a start or a reload.
+// because a tenant must not be able to block a start or a reload. An origin must not block a start
+// either, so a loader that may have failed because of one is deferred then.
 func (c *change) openLoaders(ctx context.Context) (err error) {
 	opener := c.registry.opts.Loaders
 	if c.registry.onDemand {
@@ -224,6 +232,10 @@ func (c *change) openLoaders(ctx context.Context) (err error) {
 		}
 		if d.release.Err != nil {
 			u.source = opener.Unavailable(d.effective(), d.release.Err)
+		}
+		if c.view.Generation == 1 && u.source.Deferred() {
+			u.startFailed = true
+			u.deferLoader(opener) // unlike the source from Start, this one reports its attempts to the entry
 		}
 		return nil
 	})

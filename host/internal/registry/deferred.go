@@ -1,7 +1,8 @@
 package registry
 
 // A tenant's loader is opened at its first load, so that writes, invalidations and hits in Redis
-// do not start it. One that replaces a running loader is opened at once.
+// do not start it. One that replaces a running loader is opened at once. A configured loader is
+// deferred only if it has failed at the start, after a request or a query.
 //
 // Whether a loader takes batches or is a fetch handler is known only when it is open. A cache learns
 // that when it is built, so such a loader gets one more version.
@@ -18,7 +19,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// deferLoader is step 2 for a tenant's namespace. It runs no code and cannot fail.
+// deferLoader is step 2 for such a loader. It runs no code and cannot fail.
 func (u *update) deferLoader(opener *loading.Opener) {
 	d := u.definition
 	if d.release.Err != nil {

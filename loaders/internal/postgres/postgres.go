@@ -30,6 +30,7 @@ type Pools struct {
 
 	databases []*database
 	counts    *standbyCounts // nil if no database has a standby
+	queried   atomic.Bool
 }
 
 type database struct {
@@ -94,6 +95,9 @@ func (p *Pools) Begin(m capability.MemoryReserver) capability.Querier {
 	return &call{pools: p, memory: m, states: make([]callState, len(p.databases))}
 }
 
+// WasQueried reports whether any call has begun a query of a granted database.
+func (p *Pools) WasQueried() bool { return p.queried.Load() }
+
 // call runs the queries of one loader call.
 type call struct {
 	pools  *Pools
@@ -111,6 +115,7 @@ func (c *call) Query(ctx context.Context, q capability.Query) ([]byte, error) {
 	for i, d := range c.pools.databases {
 		if d.Name == q.Database {
 			capability.CountQuery(ctx, d.Name)
+			c.pools.queried.Store(true)
 			e := &execution{database: d, memory: c.memory, used: &c.states[i].used, position: &c.states[i].position}
 			if c.pools.PositionPerQuery {
 				e.position = new(callPosition)
