@@ -49,7 +49,9 @@ func testRelease(t *testing.T, release released.Release, current string, current
 		parallel(t, "fleet without tags", func(t *testing.T) { testFleetWithTags(t, old, current) })
 	} else { // the first release lacks these features
 		parallel(t, "many tags", func(t *testing.T) { testManyTags(t, old, current) })
-		parallel(t, "expiry of a tag", func(t *testing.T) { testExpiryInMixedFleet(t, old, current) })
+		if !release.AtLeast("0.7.0") {
+			parallel(t, "expiry of a tag", func(t *testing.T) { testExpiryInMixedFleet(t, old, current) })
+		}
 		surfaces["tenant network"] = tenantSurface
 		maps.Copy(pairs, pairTests{
 			"tagged dump": testTaggedDump, "tagged fleet": testTaggedFleet,
@@ -57,8 +59,10 @@ func testRelease(t *testing.T, release released.Release, current string, current
 		})
 		parallel(t, "replication", func(t *testing.T) { testReplication(t, old, current) })
 	}
-	if release.AtLeast("0.3.0") {
+	if release.AtLeast("0.3.0") && !release.AtLeast("0.7.0") {
 		parallel(t, "expiry in another region", func(t *testing.T) { testExpiryInOlderRegion(t, old, current) })
+	}
+	if release.AtLeast("0.3.0") {
 		surfaces["self-service metrics"] = selfServiceMetrics
 		maps.Copy(pairs, pairTests{
 			"self-service": testSelfService, "tenant copies": testTenantCopies, "export": testExport,
@@ -98,12 +102,19 @@ func testRelease(t *testing.T, release released.Release, current string, current
 			"generation": testGeneration, "configurations": testConfigurations,
 		})
 		parallel(t, "repeated deployments", func(t *testing.T) { testRepeatedDeployments(t, old, current) })
-		parallel(t, "repeated deployments in regions", func(t *testing.T) { testRepeatedDeploymentsInRegions(t, old, current) })
 		parallel(t, "crashed member", func(t *testing.T) { testCrashedMember(t, old, current) })
 	}
-	if release == released.Version("0.6.0") { // it keeps a suspension, but ignores it
+	if release == released.Version("0.6.0") { // it keeps a suspension but ignores it, and writes no history with gaps
+		parallel(t, "repeated deployments in regions", func(t *testing.T) { testRepeatedDeploymentsInRegions(t, old, current) })
 		parallel(t, "suspension", func(t *testing.T) { testSuspension(t, old, current) })
 		parallel(t, "suspension in regions", func(t *testing.T) { testSuspensionInRegions(t, old, current) })
+	}
+	if release.AtLeast("0.7.0") {
+		maps.Copy(pairs, pairTests{
+			"expired tags": testExpiredTags, "expired tags in regions": testExpiredTagsInRegions,
+			"stored suspension": testStoredSuspension, "copied suspension": testCopiedSuspension,
+			"deployment messages": testDeploymentMessages, "variant index": testVariantIndex,
+		})
 	}
 	for name, list := range surfaces {
 		parallel(t, name, func(t *testing.T) {

@@ -1,9 +1,12 @@
 package compat_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cocache/cocache/tests/redistest"
+	"github.com/cocache/cocache/tests/support/decoy"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // testExpiryInMixedFleet checks that a release without expiries takes one for an invalidation, and that
@@ -36,4 +39,58 @@ func testExpiryInOlderRegion(t *testing.T, oldBinary, currentBinary string) {
 	if got := follower.metric(sweeps); got != atStart {
 		t.Errorf("%v sweeps, want %v", got, atStart)
 	}
+}
+
+// gracedNamespace serves expired values while it loads "renewed". All its reads go to Redis.
+const gracedNamespace = `  graced:
+    tags: true
+    stale-while-revalidate: 1h
+    local: { enabled: false }
+    lease-ttl: 10m
+    loads: { timeout: 5m }
+    loader: { js: { inline: 'export const load = () => "renewed"' }, limits: { timeout: 5m } }
+`
+
+func putTagged(key string) exchange {
+	return write("PUT graced/keys/"+key, `"stored"`, "Cocache-Tags: t")
+}
+
+var expireTag = write("POST graced/tags/t/expire", "", "")
+
+// wantExpired checks that a key's value is served once more, which an invalidation would prevent, and is then renewed.
+func (i instance) wantExpired(key string) {
+	i.t.Helper()
+	i.expect(get("graced/keys/"+key, `"stored"`))
+	i.await(get("graced/keys/"+key, `"renewed"`))
+}
+
+// testExpiredTags has one build expire a tag twice, and store entries before, between and after. The other reads
+// those, and adds a third record to the tag.
+func testExpiredTags(t *testing.T, writerBinary, readerBinary string) {
+	server := redistest.Start(t)
+	config := servicetest.WriteFile(t, t.TempDir(), "config.yaml", servicetest.ReadFile(t, "testdata/variants.yaml")+gracedNamespace)
+	env := []string{"REDIS=" + server.Addr, "ORIGIN=http://" + decoy.Address(t)}
+	writer, reader := launch(t, writerBinary, config, env...), launch(t, readerBinary, config, env...)
+	writer.running.AwaitReady(t)
+	reader.running.AwaitReady(t)
+
+	writer.expect(putTagged("before"), expireTag, putTagged("between"), expireTag, putTagged("after"))
+	reader.wantExpired("before")
+	reader.wantExpired("between")
+	if got := reader.explain("graced/keys/after"); !strings.Contains(got, `"next":"l1"`) {
+		t.Errorf("an entry that is newer than the expiry is no hit: %s", got)
+	}
+	reader.expect(expireTag)
+	writer.wantExpired("after")
+}
+
+// testExpiredTagsInRegions checks that one build takes the other's record in the region log for an expiry.
+func testExpiredTagsInRegions(t *testing.T, sourceBinary, followerBinary string) {
+	eu, us := newRegion(t, "eu"), newRegion(t, "us")
+	eu.namespaces, us.namespaces = gracedNamespace, gracedNamespace
+	source, follower := startRegions(t, eu, us, sourceBinary, followerBinary)
+	follower.expect(putTagged("k"))
+	position := source.expect(expireTag).Header.Get("Cocache-Position")
+	follower.expect(absent("keyed/keys/k").with("Cocache-Position: " + position)) // such a read accepts no expired value
+	follower.wantExpired("k")
 }

@@ -20,6 +20,7 @@ type region struct {
 	link  *servicetest.Link // over which the peer pulls the log
 	more  string            // ends its configuration, starting in the region section
 
+	namespaces      string // further lines of the section namespaces
 	shutdownTimeout string // also bounds the wait for Redis to accept queued invalidations
 }
 
@@ -29,6 +30,7 @@ func newRegion(t *testing.T, name string) region {
 
 func (r region) launch(t *testing.T, binary string, peer region) process {
 	config := strings.Replace(servicetest.ReadFile(t, "testdata/region.yaml"), "PEER:", peer.name+":", 1) + r.more
+	config = strings.Replace(config, "\nnamespaces:\n", "\nnamespaces:\n"+r.namespaces, 1)
 	p := launch(t, binary, servicetest.WriteFile(t, t.TempDir(), "region.yaml", config),
 		"REGION="+r.name, "REDIS="+r.redis.Addr, "PEER_ADDRESS="+peer.link.Addr, "SHUTDOWN_TIMEOUT="+r.shutdownTimeout,
 		"PEER_TOKEN="+peerToken, fmt.Sprintf("PEER_SHA256=%x", sha256.Sum256([]byte(peerToken))))

@@ -144,14 +144,18 @@ export async function load(key, ctx) {
   }
 }`
 
-// testBuiltInModules runs a bundle that relies on the service for its imports, and for the directive that the build has added.
+// testBuiltInModules runs a bundle that relies on the service for its imports.
 func testBuiltInModules(t *testing.T, release released.Release, binary string) {
 	i := startFixture(t, binary, fmt.Sprintf("js: { file: %q }", bundledScript(t, release, builtInScript)), "")
 	i.wantValue("async_hooks", "kept")
 	i.wantValue("buffer", "YWJj")
 	i.wantValue("crypto", fmt.Sprintf("%x", sha256.Sum256([]byte("abc"))))
 	i.wantValue("stream", "ab")
-	i.expect(answers(fixturePath("fallback"), http.StatusBadGateway, `"loader-failed"`))
+	if release.AtLeast("0.7.0") {
+		i.wantValue("fallback", "hidden")
+	} else { // its build has added "use no fallbacks"
+		i.expect(answers(fixturePath("fallback"), http.StatusBadGateway, `"loader-failed"`))
+	}
 }
 
 // bundledScript returns a bundle that the release's command has built.

@@ -53,3 +53,29 @@ func testSuspensionInRegions(t *testing.T, oldBinary, currentBinary string) {
 	follower.stop()
 	us.start(currentBinary, t.TempDir()).expect(shop.suspendedRead())
 }
+
+// testStoredSuspension has one build suspend a tenant. The other finds that in Redis, and resumes the tenant.
+func testStoredSuspension(t *testing.T, writerBinary, readerBinary string) {
+	p := newPlatform(t, redistest.Start(t))
+	writer := p.start(writerBinary, t.TempDir())
+	shop := p.createTenant(writer, "shop")
+	writer.expect(shop.suspension("suspend"))
+
+	reader := p.start(readerBinary, t.TempDir())
+	reader.expect(shop.suspendedRead())
+	shop.awaitRollout(writer, 2) // which needs each instance to report that it refuses the tenant
+	reader.expect(shop.suspension("resume"))
+	shop.awaitServed(writer)
+}
+
+// testCopiedSuspension has one build follow the other's suspension and resumption of a tenant.
+func testCopiedSuspension(t *testing.T, homeBinary, followerBinary string) {
+	eu, us := newLinkedRegions(t)
+	home, follower := eu.start(homeBinary, t.TempDir()), us.start(followerBinary, t.TempDir())
+	shop := eu.createTenant(home, "shop")
+	home.expect(shop.suspension("suspend"))
+	follower.await(shop.suspendedRead())
+	awaitFollower(home, shop)
+	home.expect(shop.suspension("resume"))
+	shop.awaitServed(follower)
+}
