@@ -53,6 +53,7 @@ func OptIn(t *testing.T) {
 //
 // essence returns what decides the result for a file of the source tree at root, or "" if it has nothing to run.
 // A file is left out if a later release has the same essence, or if the working tree has, whose own tests run it.
+// The files on loaders of a release that needs CompatFlag always run, because their copies run without it.
 func RunFiles(t *testing.T, workingTree, pattern string, essence func(root, content string) string, run func(*testing.T, File)) {
 	excuses := readExcuses(t, pattern)
 	later := []string{workingTree}
@@ -65,8 +66,9 @@ func RunFiles(t *testing.T, workingTree, pattern string, essence func(root, cont
 		for _, name := range names {
 			own := essence(root, readIfExists(t, root, name))
 			isCovered := own == ""
+			testsCompat := File{Release: release}.NeedsCompat() && strings.HasPrefix(path.Base(name), "loader")
 			for _, other := range later {
-				isCovered = isCovered || own == essence(other, readIfExists(t, other, name))
+				isCovered = isCovered || !testsCompat && own == essence(other, readIfExists(t, other, name))
 			}
 			if isCovered {
 				continue
