@@ -4,6 +4,7 @@ package jsondiff
 import (
 	"iter"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"strconv"
@@ -29,16 +30,17 @@ func Compare(before, after any) iter.Seq[Difference] {
 
 // Equal reports whether Compare finds no difference.
 func Equal(before, after any) bool {
-	if before, ok := before.(Text); ok {
-		if after, ok := after.(Text); ok && before.text[before.start:] == after.text[after.start:] {
-			return true
-		}
+	if isSameText(before, after, math.MaxInt) {
+		return true
 	}
 	for range Compare(before, after) {
 		return false
 	}
 	return true
 }
+
+// maxSkipped limits the Texts whose bytes are compared before they are opened, because each level repeats that.
+const maxSkipped = 4 << 10
 
 var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
@@ -49,6 +51,9 @@ type walker struct {
 
 // walk reports whether to continue.
 func (w *walker) walk(before, after any) bool {
+	if isSameText(before, after, maxSkipped) {
+		return true
+	}
 	before, after = Open(before), Open(after)
 	switch before := before.(type) {
 	case map[string]any:

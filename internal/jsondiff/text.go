@@ -2,10 +2,8 @@ package jsondiff
 
 import (
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
-	"fmt"
-	"io"
-	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -65,6 +63,31 @@ func (d *document) end(i int) int {
 	return len(d.text)
 }
 
+func (t Text) raw() string { return t.text[t.start:t.end(t.start)] }
+
+// elements yields those of an array.
+func (t Text) elements(yield func(Text) bool) {
+	i := t.next(t.start + 1)
+	for t.text[i] != ']' && yield(Text{t.document, i}) {
+		i = t.next(t.end(i))
+	}
+}
+
+type textMember struct {
+	name  string
+	value Text
+}
+
+// members returns those of an object in their order, which may repeat a name.
+func (t Text) members() (members []textMember) {
+	for i := t.next(t.start + 1); t.text[i] != '}'; i = t.next(t.end(i)) {
+		name := t.text[i:t.end(i)]
+		i = t.next(i + len(name))
+		members = append(members, textMember{unquote(name), Text{t.document, i}})
+	}
+	return members
+}
+
 // Open decodes the first level of a Text as encoding/json does with UseNumber. Its members or elements
 // are Texts. Any other value is returned as it is.
 func Open(value any) any {
@@ -72,19 +95,17 @@ func Open(value any) any {
 	if !ok {
 		return value
 	}
-	switch raw := t.text[t.start:t.end(t.start)]; raw[0] {
+	switch raw := t.raw(); raw[0] {
 	case '{':
 		object := map[string]any{}
-		for i := t.next(t.start + 1); t.text[i] != '}'; i = t.next(t.end(i)) {
-			name := t.text[i:t.end(i)]
-			i = t.next(i + len(name))
-			object[unquote(name)] = Text{t.document, i}
+		for _, member := range t.members() {
+			object[member.name] = member.value
 		}
 		return object
 	case '[':
 		var array []any
-		for i := t.next(t.start + 1); t.text[i] != ']'; i = t.next(t.end(i)) {
-			array = append(array, Text{t.document, i})
+		for element := range t.elements {
+			array = append(array, element)
 		}
 		return array
 	case '"':
@@ -98,6 +119,13 @@ func Open(value any) any {
 	}
 }
 
+// isSameText reports whether two values are Texts with the same bytes, of at most that length.
+func isSameText(before, after any, maxLength int) bool {
+	a, isText := before.(Text)
+	b, isAlsoText := after.(Text)
+	return isText && isAlsoText && len(a.raw()) <= maxLength && a.raw() == b.raw()
+}
+
 func unquote(quoted string) string {
 	if !strings.Contains(quoted, `\`) && utf8.ValidString(quoted) {
 		return quoted[1 : len(quoted)-1]
@@ -108,29 +136,34 @@ func unquote(quoted string) string {
 }
 
 // Digest is the same for two Texts if Compare finds no difference between them.
-func (t Text) Digest() [sha256.Size]byte {
-	sum := sha256.New()
-	writeCanonical(sum, t)
-	return [sha256.Size]byte(sum.Sum(nil))
+func (t Text) Digest() [sha256.Size]byte { return sha256.Sum256(t.appendCanonical(nil)) }
+
+// appendCanonical appends a form that no other value has.
+func (t Text) appendCanonical(out []byte) []byte {
+	switch raw := t.raw(); raw[0] {
+	case '{':
+		members := t.members()
+		slices.SortStableFunc(members, func(a, b textMember) int { return strings.Compare(a.name, b.name) })
+		out = append(out, '{')
+		for i, member := range members {
+			if isLastOfItsName := i+1 == len(members) || members[i+1].name != member.name; isLastOfItsName {
+				out = member.value.appendCanonical(appendString(out, member.name))
+			}
+		}
+		return append(out, '}')
+	case '[':
+		out = append(out, '[')
+		for element := range t.elements {
+			out = element.appendCanonical(out)
+		}
+		return append(out, ']')
+	case '"':
+		return appendString(out, unquote(raw))
+	default:
+		return append(append(out, raw...), ',')
+	}
 }
 
-// writeCanonical writes a form that no other value has. A hash never fails.
-func writeCanonical(sum io.Writer, value any) {
-	switch value := Open(value).(type) {
-	case map[string]any:
-		_, _ = fmt.Fprint(sum, "{", len(value), ":")
-		for _, name := range slices.Sorted(maps.Keys(value)) {
-			writeCanonical(sum, name)
-			writeCanonical(sum, value[name])
-		}
-	case []any:
-		_, _ = fmt.Fprint(sum, "[", len(value), ":")
-		for _, element := range value {
-			writeCanonical(sum, element)
-		}
-	case string:
-		_, _ = fmt.Fprint(sum, `"`, len(value), ":", value)
-	default:
-		_, _ = fmt.Fprint(sum, value, ",")
-	}
+func appendString(out []byte, text string) []byte {
+	return append(binary.AppendUvarint(append(out, '"'), uint64(len(text))), text...)
 }
