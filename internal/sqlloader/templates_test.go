@@ -1,9 +1,12 @@
 package sqlloader
 
 import (
+	"context"
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -19,5 +22,23 @@ func TestTagsAreNotExpandedBeyondTheLimits(t *testing.T) {
 	}
 	if tags, _ := parsed.tagsOf(t.Context(), "k", rows); len(tags) != loader.MaxEntryTags+1 || len(tags[1]) != loader.MaxTagBytes+1 {
 		t.Errorf("got %d tags, one with %d bytes", len(tags), len(tags[1]))
+	}
+}
+
+func TestTimeoutInterruptsTemplates(t *testing.T) {
+	l := &Loader{spec: Spec{Result: List}, limits: Limits{Timeout: time.Second, MaxOutputBytes: 1 << 20}}
+	var err error
+	if l.templates, err = parseTemplates(Spec{Key: "{id}", Tags: []string{"{id}", "{id}"}}); err != nil || len(l.templates.tags) != 1 {
+		t.Fatalf("got %d templates, %v", len(l.templates.tags), err)
+	}
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(errTimeout)
+	rows := []row{{json: []byte("{}"), columns: [][]byte{[]byte("k")}}}
+	_, err = l.result(ctx, "k", rows)
+	if failure, ok := errors.AsType[*loader.Error](err); !ok || failure.Kind != loader.TimedOut {
+		t.Errorf("tags: got %v", err)
+	}
+	if _, err := l.templates.rowsOf(ctx, "k", rows); err == nil {
+		t.Error("rows that were not compared with the key count as absent")
 	}
 }
