@@ -219,8 +219,9 @@ func OriginOf(e Entry) string {
 func RequestLike(l *Loader, key string, e Entry) (Request, bool) {
 	s := l.keySite()
 	if origin := OriginOf(e); origin != "" && origin != s.scheme+s.host {
-		s = siteAt(origin)
-		s.isNamed = false // a client has chosen it
+		visited := siteAt(origin)
+		visited.isNamed = s.isNamed && visited.host == s.host // otherwise a client has chosen it
+		s = visited
 	}
 	r, ok := l.requestTo(s, key)
 	return r, ok && r.Judge(e) == Usable

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // A handler must see the path that its route has matched, and its key must be its own normal form.
@@ -32,4 +34,25 @@ func FuzzHandlerRequest(f *testing.F) {
 			}
 		}
 	})
+}
+
+// verify repeats the request of an entry. It may fetch the handler's own host only if the route names that.
+func TestRequestLikeKeepsTheRoutesHostWithAnotherScheme(t *testing.T) {
+	l := NewHandler(nil, Config{KeyOrigin: "http://shop.test", SchemeIsUnknown: true})
+	for host, isNamed := range map[string]bool{"shop.test": true, "other.test": false} {
+		var visit Request
+		client := &http.Request{Host: host, Header: http.Header{"X-Forwarded-Proto": {"https"}}}
+		if err := DescribeVisit(&visit, l, &Visit{Client: client, Key: "/a", RouteHost: "shop.test"}); err != nil {
+			t.Fatal(err)
+		}
+		value, err := (&load{Loader: l, request: &visit}).wrap(loader.Result{Value: []byte("page")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		entry, _ := EntryOf(string(value.Value), value.ContentType)
+		r, ok := RequestLike(l, "/a", entry)
+		if !ok || r.siteText() != "https://"+host || r.site.isNamed != isNamed {
+			t.Errorf("%s: got %+v and %t", host, r.site, ok)
+		}
+	}
 }
