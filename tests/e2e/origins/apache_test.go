@@ -24,7 +24,7 @@ import (
 )
 
 // apacheConfig takes an address, protocols and a version of TLS. Apache names only the root authority,
-// so a client that compares the names withholds a certificate from the intermediate one.
+// so a certificate from the intermediate one is sent only with its chain.
 const apacheConfig = `LoadModule mpm_event_module ${modules}/mod_mpm_event.so
 LoadModule authz_core_module ${modules}/mod_authz_core.so
 LoadModule ssl_module ${modules}/mod_ssl.so
@@ -158,7 +158,7 @@ func testApache(t *testing.T, start starter, module string) {
 			loaders(code), quote(postScript), code, origin, fetch)
 		secrets := map[string]string{"ca": root.certPEM}
 		if strings.Contains(settings, withCertificate) {
-			secrets["cert"] = client.certPEM + client.keyPEM
+			secrets["cert"] = client.certPEM + intermediate.certPEM + client.keyPEM
 		}
 		return s.tenant(t, name, namespaces, secrets)
 	}
