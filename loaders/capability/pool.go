@@ -75,6 +75,7 @@ type generation struct {
 	grpc                *http.Transport // like regular, but sends no pings: a gRPC server disconnects after a few
 	cleartextGRPC       *http.Transport // like grpc, but without TLS
 	simple              *http1.Client   // replaces regular for the requests that it can send
+	heads               headTurns
 }
 
 func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
@@ -115,7 +116,8 @@ func (p *pool) acquire() *generation {
 	g.cleartextGRPC = p.newTransport(config, idleTimeout)
 	g.cleartextGRPC.HTTP2, g.cleartextGRPC.Protocols = nil, new(http.Protocols)
 	g.cleartextGRPC.Protocols.SetUnencryptedHTTP2(true)
-	g.simple = &http1.Client{Dial: g.regular.DialContext, MaxIdle: maxIdleConns, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes}
+	g.heads = make(headTurns, maxLargeHeads)
+	g.simple = &http1.Client{Dial: g.regular.DialContext, MaxIdle: maxIdleConns, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes, Heads: g.heads}
 	p.current = g
 	p.mu.Unlock()
 	old.retire()
@@ -140,7 +142,14 @@ func (p *pool) roundTrip(ctx context.Context, g *generation, req *http.Request) 
 	if err != nil && reused && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.Is(context.Cause(ctx), context.DeadlineExceeded) || time.Since(start) >= stallTime) {
 		p.reset(g)
 	}
-	return resp, err
+	if err != nil {
+		return nil, err
+	}
+	if err := checkFields(resp); err != nil {
+		_ = resp.Body.Close()
+		return nil, err
+	}
+	return resp, nil
 }
 
 // requiresHTTP1 reports that an origin has refused a request unprocessed, as it does to ask for a client certificate.
@@ -156,11 +165,6 @@ func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*htt
 			return g.simple.Do(ctx, simple)
 		}
 	}
-	var connected, reused atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
-		connected.Store(true)
-		reused.Store(c.Reused)
-	}})
 	transport := g.transportFor(req)
 	switch {
 	case req.Proto == protoH2C:
@@ -172,7 +176,20 @@ func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*htt
 	case p.h2c:
 		transport = g.regular
 	}
+	isH2C := transport != g.http1 && p.h2c || transport == g.cleartextGRPC
+	var connected, reused atomic.Bool
+	var conn net.Conn // GotConn runs on this goroutine
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		connected.Store(true)
+		reused.Store(c.Reused)
+		if !isH2C {
+			g.heads.End(ctx, conn) // of an earlier attempt
+			conn = c.Conn
+			g.heads.Begin(ctx, conn)
+		}
+	}})
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
+	g.heads.End(ctx, conn)
 	if err == nil && resp.ProtoMajor == 2 && transport == g.shortLived {
 		g.http2.Store(req.URL.Host, nil)
 	}

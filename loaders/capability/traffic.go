@@ -20,7 +20,7 @@ func (t *traffic) count(dial dialFunc) dialFunc {
 		if err != nil {
 			return nil, err
 		}
-		return &countedConn{conn, rawsocket.Direct(conn), t}, nil
+		return &countedConn{Conn: conn, direct: rawsocket.Direct(conn), traffic: t}, nil
 	}
 }
 
@@ -28,6 +28,7 @@ type countedConn struct {
 	net.Conn
 	direct  io.ReadWriter // of Conn
 	traffic *traffic
+	head    pendingHead
 }
 
 // NetConn serves rawsocket.ReadableFunc.
@@ -44,7 +45,11 @@ func closeWrite(conn any) error {
 }
 
 func (c *countedConn) Read(b []byte) (int, error) {
+	if err := c.head.awaitTurn(); err != nil {
+		return 0, err
+	}
 	n, err := c.direct.Read(b)
+	c.head.add(n)
 	c.traffic.received.Add(uint64(n))
 	return n, err
 }

@@ -23,6 +23,11 @@ type Client struct {
 	MaxIdle        int
 	IdleTimeout    time.Duration
 	MaxHeaderBytes int64 // of a response
+	// Heads is told while a connection waits for the head of a response. It may be nil.
+	Heads interface {
+		Begin(context.Context, net.Conn)
+		End(context.Context, net.Conn)
+	}
 
 	mu       sync.Mutex
 	idle     []*conn // guarded by mu; the most recently used is last

@@ -51,7 +51,7 @@ func (c *conn) close() { _ = c.socket.Close() } // fails only if it is closed al
 // roundTrip passes the connection on to the response's body, or releases or closes it.
 func (c *conn) roundTrip(ctx context.Context, r Request) (*http.Response, error) {
 	b := &body{ctx: ctx, conn: c, stopWatching: context.AfterFunc(ctx, c.close)}
-	resp, err := c.exchange(r, httptrace.ContextClientTrace(ctx))
+	resp, err := c.exchange(ctx, r)
 	if err != nil {
 		b.end(false)
 		return nil, cmp.Or(context.Cause(ctx), err)
@@ -66,9 +66,13 @@ func (c *conn) roundTrip(ctx context.Context, r Request) (*http.Response, error)
 	return resp, nil
 }
 
-// exchange writes r, and reads up to the body of the final response. trace may be nil.
-func (c *conn) exchange(r Request, trace *httptrace.ClientTrace) (*http.Response, error) {
-	limit := c.client.MaxHeaderBytes
+// exchange writes r, and reads up to the body of the final response.
+func (c *conn) exchange(ctx context.Context, r Request) (*http.Response, error) {
+	if watcher := c.client.Heads; watcher != nil {
+		watcher.Begin(ctx, c.socket)
+		defer watcher.End(ctx, c.socket)
+	}
+	limit, trace := c.client.MaxHeaderBytes, httptrace.ContextClientTrace(ctx)
 	c.limited.N = limit
 	_, err := c.socket.Write(*r.head)
 	if err == nil {

@@ -55,6 +55,14 @@ limits:
     unit: bytes
     scope: request
     beyond: The request fails.
+  - name: Header lines and announced trailers of an origin's response
+    constant: loaders/capability.maxResponseFields
+    scope: response
+    beyond: The request fails.
+  - name: HTTP/1 responses whose headers are being read beyond 16 KiB
+    constant: loaders/capability.maxLargeHeads
+    scope: namespace on an instance
+    beyond: Further ones wait.
   - name: Length of a URL
     constant: loaders/internal/weburl.maxLength
     unit: bytes
