@@ -120,10 +120,14 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 			e.links.NoteInHeader(before, m, echoSource{m.Secret, from})
 		}
 	}
-	r.URL = set.Header("", r.URL, inHeader)
-	r.StatusText = set.Header("", r.StatusText, inHeader)
-	maskHeader(set, r.Header, inHeader)
-	maskHeader(set, r.Trailer, inHeader)
+	if err := b.inTurn(ctx, func() {
+		r.URL = set.Header("", r.URL, inHeader)
+		r.StatusText = set.Header("", r.StatusText, inHeader)
+		maskHeader(set, r.Header, inHeader)
+		maskHeader(set, r.Trailer, inHeader)
+	}); err != nil {
+		return fetchError(from, err)
+	}
 
 	warn := b.f.warner(ctx)
 	labeled := 0
@@ -140,6 +144,17 @@ func (b *FetchBudget) hideSecrets(ctx context.Context, r *FetchResponse, from or
 		return fetchError(from, err)
 	}
 	r.Body = body
+	return nil
+}
+
+// inTurn runs work that cannot be canceled, for the same reason as prepare.
+func (b *FetchBudget) inTurn(ctx context.Context, work func()) error {
+	b.preparing.Lock()
+	defer b.preparing.Unlock()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	work()
 	return nil
 }
 

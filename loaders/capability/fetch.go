@@ -250,6 +250,7 @@ type FetchBudget struct {
 	f          *Fetcher
 	memory     MemoryReserver // may be nil
 	preparing  sync.Mutex     // see prepare
+	decoding   sync.Mutex     // see decode
 	echoes     *echoes        // nil if the loader has no secrets
 	inputs     *Inputs        // likewise
 	restricted atomic.Bool    // see WasRestricted

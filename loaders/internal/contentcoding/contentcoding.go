@@ -39,6 +39,9 @@ func Of(h http.Header) []string {
 // Open returns a decoder for a coding that Of has listed. The caller must close it.
 func Open(coding string, data []byte) (io.ReadCloser, error) { return decoders[coding](data) }
 
+// HasLargeWindow reports whether a coding's decoder may take megabytes.
+func HasLargeWindow(coding string) bool { return coding == "br" || coding == "zstd" }
+
 // Has reports whether data is in a coding that Of has listed. It decodes at most limit bytes.
 func Has(data []byte, coding string, limit int64) bool {
 	switch coding {
