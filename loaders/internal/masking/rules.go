@@ -106,6 +106,7 @@ type Rule struct {
 type echo struct {
 	name      string
 	prefix    string // what the value has before the secret
+	isCut     bool   // only the end of the name or the prefix is kept, and the prefix alone identifies an echo
 	hasSuffix bool
 	isHeader  bool
 }
@@ -128,8 +129,12 @@ func Sent(s *Secret, field Field) Rule {
 		return Rule{Secret: s, Everywhere: true, keepsNumbers: strings.Trim(s.Value, "0123456789") == ""}
 	}
 	hasSuffix := strings.TrimSpace(suffix) != ""
-	return Rule{Secret: s, echo: echo{name: field.Name, prefix: prefix, hasSuffix: hasSuffix, isHeader: field.IsHeader}}
+	isCut := max(len(field.Name), len(prefix)) > maxLead
+	return Rule{Secret: s, echo: echo{name: copyLead(field.Name), prefix: copyLead(prefix), isCut: isCut, hasSuffix: hasSuffix, isHeader: field.IsHeader}}
 }
+
+// copyLead returns the end of a text. A rule outlasts its request, and is compared at each occurrence.
+func copyLead(text string) string { return strings.Clone(text[max(len(text)-maxLead, 0):]) }
 
 // tail returns as much of the end of a text as a name or a separator takes.
 func tail[T string | []byte](text T) T { return text[max(len(text)-maxSeparator, 0):] }
@@ -188,6 +193,9 @@ func (e echo) surrounds(at occurrence) bool {
 	lead, hasPrefix := bytes.CutSuffix(at.before, []byte(e.prefix))
 	if !hasPrefix {
 		lead, hasPrefix = bytes.CutSuffix(at.before, []byte(strings.ReplaceAll(e.prefix, " ", "+")))
+	}
+	if e.isCut {
+		return hasPrefix
 	}
 	nameEnd := len(lead)
 	for nameEnd > max(len(lead)-maxSeparator, 0) && isInSeparator(lead[nameEnd-1]) {

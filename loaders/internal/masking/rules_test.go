@@ -121,3 +121,17 @@ func TestWhichHeadersAreMasked(t *testing.T) {
 		t.Error("only a name with a credential gives it away")
 	}
 }
+
+func TestRuleKeepsOnlyTheEndOfALongField(t *testing.T) {
+	secret, long := NewSecret("account", "Zk9aB3xQ7"), strings.Repeat("text ", 1000)
+	rule := Sent(secret, Field{Name: long, Value: long + secret.Value})
+	if kept := len(rule.echo.name + rule.echo.prefix); kept > 2*maxLead {
+		t.Errorf("the rule has %d bytes", kept)
+	}
+	for before, want := range map[string]bool{long + "=" + long: true, "id=text ": false} {
+		got := maskBody(t, NewSet(rule), before+secret.Value)
+		if isMasked := !strings.Contains(got, secret.Value); isMasked != want {
+			t.Errorf("masked after %.20q: %v", before, isMasked)
+		}
+	}
+}
