@@ -128,3 +128,24 @@ func TestCallThatExceedsTheMemoryLimitAtItsEndFailsItself(t *testing.T) {
 		}
 	}
 }
+
+func TestBodiesOfUnansweredRequestsCountAgainstMemory(t *testing.T) {
+	p := startScript(t, `async function load(key, ctx) {
+		const body = new Uint8Array(2 << 20)
+		for (let i = 0; i < 60; i++) {
+			ctx.fetch("http://a.test/slow", { method: "POST", body }).catch(() => {})
+			await ctx.fetch("http://a.test/quick")
+		}
+		return 1
+	}`)
+	fetch := func(ctx context.Context, url string) error {
+		if url == "http://a.test/slow" {
+			<-ctx.Done()
+		}
+		return nil
+	}
+	err := run(t.Context(), p, &fetchHook{fetch: fetch})
+	if limit, ok := errors.AsType[*loader.Error](err); !ok || limit.Limit != loader.LimitMemory {
+		t.Errorf("got %v, want the memory limit", err)
+	}
+}
