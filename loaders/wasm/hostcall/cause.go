@@ -76,6 +76,7 @@ var (
 	errRequestSyntax  = &numberedError{abi.ErrBadArgument, "a request must have a method, a URL, header lines and an empty line"}
 	errOptionsSize    = &numberedError{abi.ErrLimit, "the options of a request may have at most 16KiB"}
 	errKeySize        = &numberedError{abi.ErrLimit, "a key may have at most 64KiB"}
+	errUnreadValues   = &numberedError{abi.ErrLimit, "a call has more than 32MiB of unread values; read or close them first"}
 	errStatementSize  = &numberedError{abi.ErrLimit, "a statement may have at most 1MiB"}
 )
 

@@ -27,6 +27,8 @@ const (
 	maxFetch = 1 << 20
 	// maxKey bounds a key of another namespace, in bytes. Namespaces take less.
 	maxKey = 64 << 10
+	// maxUnread bounds the bytes of other namespaces' values that wait for the guest when it asks for another.
+	maxUnread = 32 << 20
 )
 
 // handle is something that a guest reads: the response of a fetch, or another
@@ -41,12 +43,14 @@ type handle struct {
 	err      error
 	logged   bool  // err is in the log
 	reserved int64 // bytes to release when it is closed
+	unread   int64 // the size of a value, until all of it has been read
 }
 
 // handles are those of one call, which dies with them.
 type handles struct {
 	open    map[int32]*handle
 	running sync.WaitGroup
+	unread  int64  // the sum of the handles' unread
 	wakeup  signal // ends the guest's sleep; see wakeups
 }
 
@@ -92,6 +96,11 @@ func (h *handle) isDone() bool {
 	default:
 		return false
 	}
+}
+
+func (h *handles) dropData(x *handle) {
+	h.unread -= x.unread
+	x.rest, x.unread = nil, 0
 }
 
 // closeAll ends the fetches that run and waits for them.
@@ -213,6 +222,9 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	if c.handles.full() {
 		return c.refusal("get "+namespace, errTooManyHandles)
 	}
+	if c.handles.unread > maxUnread {
+		return c.refusal("get "+namespace, errUnreadValues)
+	}
 	c.startWaiting("get")
 	v, found, err := c.requests().Read(c.waiting(), c.capabilities().Namespaces, namespace, key)
 	c.stopWaiting()
@@ -224,9 +236,10 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	}
 	size := int64(len(v.Value))
 	c.reserve(size)
+	c.handles.unread += size
 	done := make(chan struct{})
 	close(done)
-	return c.addHandle(&handle{cancel: func(error) {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size})
+	return c.addHandle(&handle{cancel: func(error) {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size, unread: size})
 }
 
 func getInfo(v capability.Read) string {
@@ -289,6 +302,9 @@ func hostRead(c *Call, mem api.Memory, a []uint32) int32 {
 		return abi.ErrBadArgument
 	}
 	h.rest = h.rest[n:]
+	if len(h.rest) == 0 {
+		c.handles.dropData(h)
+	}
 	return int32(n)
 }
 
@@ -300,6 +316,7 @@ func hostClose(c *Call, _ api.Memory, a []uint32) int32 {
 	h.cancel(nil)
 	await(c, "fetch", h.done) // or the work of abandoned requests would count as waiting for the CPU
 	c.resources.Release(h.reserved)
+	c.handles.dropData(h)
 	delete(c.handles.open, int32(a[0]))
 	return 0
 }

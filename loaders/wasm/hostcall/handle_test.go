@@ -77,3 +77,30 @@ func TestParseFetch(t *testing.T) {
 		}
 	}
 }
+
+// largeReader has values that exceed maxUnread alone.
+type largeReader struct{}
+
+func (largeReader) Read(context.Context, string, string) (capability.Read, bool, error) {
+	return capability.Read{Value: string(make([]byte, maxUnread+1))}, true, nil
+}
+
+func TestUnreadValuesAreLimited(t *testing.T) {
+	c := begin(t, capability.Set{Log: slog.New(slog.DiscardHandler), Namespaces: largeReader{}})
+	defer c.End()
+	mem := guest(t).Memory()
+	get := func() int32 { return hostGet(c, mem, []uint32{0, 1, 0, 1}) }
+	first := get()
+	if second := get(); first < 0 || second != abi.ErrLimit {
+		t.Fatalf("the first value: %d, the second: %d", first, second)
+	}
+	for n := int32(1); n > 0; {
+		n = hostRead(c, mem, []uint32{uint32(first), 0, mem.Size()})
+	}
+	if afterRead := get(); afterRead < 0 || hostClose(c, mem, []uint32{uint32(afterRead)}) != 0 {
+		t.Fatalf("after reading the value: %d", afterRead)
+	}
+	if afterClose := get(); afterClose < 0 {
+		t.Errorf("after closing the value: %d", afterClose)
+	}
+}

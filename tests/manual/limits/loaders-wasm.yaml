@@ -34,6 +34,11 @@ limits:
     constant: loaders/wasm/hostcall.maxHandles
     scope: call
     beyond: Starting another one fails.
+  - name: Values from `get` that are neither read to their end nor closed
+    constant: loaders/wasm/hostcall.maxUnread
+    unit: bytes
+    scope: call
+    beyond: A further `get` fails.
   - name: Types
     constant: loaders/wasm/gate.maxTypes
     scope: module
