@@ -71,5 +71,5 @@ func (f *frames) receive(c *call, mem api.Memory, answer uint64, keys int) ([]lo
 	if err != nil {
 		return nil, err
 	}
-	return outcomes(c.spec, answers), nil
+	return outcomes(c, answers)
 }

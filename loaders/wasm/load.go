@@ -214,12 +214,15 @@ func makeRequest(c *call, kind abi.Kind, reqs []loader.Request) *abi.Request {
 
 // outcomes turns the guest's answers into results. The values are copied: the
 // answers lie in the guest's memory.
-func outcomes(spec *Spec, answers []abi.Answer) []loader.Outcome {
+func outcomes(c *call, answers []abi.Answer) ([]loader.Outcome, error) {
 	out := make([]loader.Outcome, len(answers))
 	for i := range answers {
-		out[i].Result, out[i].Err = result(spec, &answers[i])
+		if i > 0 && c.Err() != nil { // checking a tiny response's coding can take milliseconds
+			return nil, c.Err()
+		}
+		out[i].Result, out[i].Err = result(c.spec, &answers[i])
 	}
-	return out
+	return out, nil
 }
 
 func result(spec *Spec, a *abi.Answer) (loader.Result, error) {

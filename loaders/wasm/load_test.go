@@ -2,6 +2,7 @@ package wasm
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/loadertest"
+	"github.com/cocache/cocache/loaders/wasm/hostcall"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
 )
@@ -212,5 +214,15 @@ func BenchmarkLoad(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestAnswersOfABatchEndWithItsTime(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	c := &call{Call: hostcall.NewHost(hostcall.Host{Timeout: time.Minute}).Begin(ctx), spec: &Spec{}}
+	defer c.End()
+	cancel()
+	if _, err := outcomes(c, make([]abi.Answer, 2)); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
 	}
 }
