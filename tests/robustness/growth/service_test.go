@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	binary  = flag.String("binary", "", "the absolute path of a cocache-run to test instead of the working tree")
-	release = flag.String("release", "", "a release to test instead of the working tree, such as 0.7.0")
+	binaryPath = flag.String("binary", "", "the absolute path of a cocache-run to test instead of the working tree")
+	release    = flag.String("release", "", "a release to test instead of the working tree, such as 0.7.0")
 )
 
 const (
@@ -30,7 +30,7 @@ const (
 listen: { http: { address: "${HTTP}" }, resp: { address: "${RESP}" }, admin: { address: "${ADMIN}" }, proxy: { address: "${PROXY}" } }
 redis: { addresses: [%q], command-timeout: 20s }
 auth: { tokens: { operator: { sha256: "%x", scopes: [admin, read, write, deploy], namespaces: "*" } } }
-deploy: { key: 0123456789abcdef0123456789abcdef, dir: state }
+deploy: { key: 0123456789abcdef0123456789abcdef, dir: state, max-per-minute: 1000000 }
 tenants: { plans: { basic: { limits: { changes-per-minute: 1000000, admin-requests-per-second: 1000000 }, %s } } }
 %s
 `
@@ -52,7 +52,7 @@ type service struct {
 
 // newService takes further fields of the tenant's plan, such as "allow: {…}", and further sections of the configuration.
 func newService(t *testing.T, plan, sections string) *service {
-	s := &service{t: t, binary: *binary, redis: redistest.Start(t)}
+	s := &service{t: t, binary: *binaryPath, redis: redistest.Start(t)}
 	s.transport.DisableCompression = true
 	switch {
 	case *release != "":
