@@ -195,6 +195,13 @@ func (e *execution) readRows(p *pgconn.Pipeline) error {
 		if count > e.MaxRows {
 			return e.tooManyRows()
 		}
+		size := abi.ValueHeader
+		for _, value := range reader.Values() {
+			size += abi.ValueHeader + len(value)
+		}
+		if err := e.charge(size); err != nil { // before the copy, which each of a call's queries could make at once
+			return err
+		}
 		var start int
 		e.rows, start = abi.BeginArray(e.rows)
 		for _, value := range reader.Values() {
@@ -205,9 +212,6 @@ func (e *execution) readRows(p *pgconn.Pipeline) error {
 			e.rows = abi.AppendValue(e.rows, kind, value)
 		}
 		abi.EndArray(e.rows, start)
-		if err := e.charge(len(e.rows) - start); err != nil {
-			return err
-		}
 	}
 	_, err = reader.Close()
 	return err
