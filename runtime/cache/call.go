@@ -95,14 +95,19 @@ func (l *load) coalesces() bool {
 type loaded struct {
 	loader.Outcome
 	call *loaderCall // nil if the loader was not called
+	// excess replaces the call's inputs for a result beyond maxCallTags. It keeps the result out of the cache.
+	excess *witness.Inputs
 }
+
+// maxCallTags limits the tags of all results of one call. Each takes hundreds of bytes while it is stored.
+const maxCallTags = 100_000
 
 // inputs returns those of the whole call, or nil unless the namespace has tags.
 func (o *loaded) inputs() *witness.Inputs {
 	if o.call == nil {
 		return nil
 	}
-	return o.call.inputs
+	return cmp.Or(o.excess, o.call.inputs)
 }
 
 // callLoader makes one loader call and sets the result of each load. A loader may ignore
@@ -225,9 +230,25 @@ func (c *Cache) loadAll(ctx context.Context, keys []string, first loader.Request
 		return err
 	}
 	for i := range outcomes {
-		outcomes[i] = loaded{returned[i], loaderCallOf(ctx)}
+		outcomes[i] = loaded{Outcome: returned[i], call: loaderCallOf(ctx)}
+	}
+	if c.policy.Tags {
+		limitTags(outcomes, loaderCallOf(ctx).inputs)
 	}
 	return nil
+}
+
+// limitTags marks the results that follow the first maxCallTags tags.
+func limitTags(outcomes []loaded, inputs *witness.Inputs) {
+	inherited, total := inputs.Dependencies().Tags(), 0
+	for i := range outcomes {
+		o := &outcomes[i]
+		total += len(o.Result.Tags) + inherited
+		if total > maxCallTags {
+			o.Result.Tags, o.excess = nil, new(witness.Inputs)
+			o.excess.Fail(fmt.Errorf("the results of its batch exceed the limit of %d tags together", maxCallTags))
+		}
+	}
 }
 
 // guard runs call with a loader's context, which ends after loads.timeout or when Close

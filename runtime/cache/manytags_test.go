@@ -1,6 +1,7 @@
 package cache_test
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -68,4 +69,23 @@ func TestValueBeyondTheTagLimitsIsServedButNotCached(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestResultsBeyondTheTagsOfACallAreServedButNotCached(t *testing.T) {
+	t.Parallel()
+	const cached = 100_000 / loader.MaxEntryTags
+	source := batchFunc(func(_ context.Context, reqs []loader.Request) ([]loader.Outcome, error) {
+		result := loader.Result{Value: []byte("v"), Tags: slices.Repeat([]string{"t"}, loader.MaxEntryTags)}
+		return slices.Repeat([]loader.Outcome{{Result: result}}, len(reqs)), nil
+	})
+	bubble(t, func(w *world) {
+		a := w.instance(tagged, func(o *cache.Options) { o.Loader = source })
+		keys := numberedTags(cached + 2)
+		for i, item := range a.GetAll(ctx, keys) {
+			isStored := w.state(keys[i]) != ""
+			if item.Err != nil || item.Lookup.Value != "v" || isStored != (i < cached) {
+				t.Errorf("key %d: %+v, stored: %v", i, item, isStored)
+			}
+		}
+	})
 }

@@ -87,6 +87,9 @@ var (
 	errTagTooLong    = fmt.Errorf("one of its tags exceeds the limit of %d bytes", loader.MaxTagBytes)
 )
 
+// Tags returns how many of the witnesses are tags.
+func (d Dependencies) Tags() int { return d.tags }
+
 // With returns the dependencies of one result of the call, which start with its own tags. Those
 // have no IDs yet. If they exceed a limit, they are omitted and the result is Untracked.
 func (d Dependencies) With(namespace string, tags []string) Dependencies {

@@ -5,6 +5,10 @@ limits:
     constant: runtime/loader.MaxEntryTags
     scope: entry
     beyond: A loader's result is returned with `detail=degraded` but not cached, and a warning is logged. A put or the fill of a remote lease gets 400 `invalid-tag`.
+  - name: Tags of all results of a `loadAll`, including inherited ones
+    constant: runtime/cache.maxCallTags
+    scope: call
+    beyond: The further results are returned but not cached, and a warning is logged.
   - name: Size of a tag
     constant: runtime/loader.MaxTagBytes
     unit: bytes
