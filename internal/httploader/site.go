@@ -214,6 +214,13 @@ func OriginOf(e Entry) string {
 	return origin
 }
 
+// hasOtherScheme reports whether a handler has made e for another scheme. Many sites refuse or redirect only http,
+// so the pass marker of such a response must not send each https visitor to the handler.
+func (r *Request) hasOtherScheme(e Entry) bool {
+	origin := OriginOf(e)
+	return origin != "" && !strings.HasPrefix(origin, r.site.scheme)
+}
+
 // RequestLike returns the request for which a handler has made the entry of a key. It reports false if that
 // had another spelling, or if e is not a response.
 func RequestLike(l *Loader, key string, e Entry) (Request, bool) {

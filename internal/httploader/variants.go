@@ -48,6 +48,8 @@ func (r *Request) Judge(e Entry) Verdict {
 	switch s := e.selector(); {
 	case IsIndex(e), e.Flags&flagOneVariant != 0 && !r.hasDigest(s.digest, s.names):
 		return Mismatch
+	case e.Kind == httpvalue.Pass && r.hasOtherScheme(e):
+		return Mismatch
 	case e.Kind != httpvalue.Complete && (s.audience == r.audience && s.rules == r.route.rules || !MayFill(r)):
 		return Pass
 	case e.Kind != httpvalue.Complete:

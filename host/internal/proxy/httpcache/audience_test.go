@@ -168,6 +168,39 @@ func TestHandlersFailureForOneHostSparesTheOthers(t *testing.T) {
 	})
 }
 
+func TestHandlersMarkerForHTTPDoesNotSendEachHTTPSVisitorToTheOrigin(t *testing.T) {
+	const https = "X-Forwarded-Proto: https"
+	bubble(t, func(w *world) {
+		a, b := w.handler(), w.handler()
+		a.trusted, b.trusted = true, true
+		w.originIs(func(r *http.Request) *http.Response {
+			if strings.HasPrefix(r.Host, "http://") {
+				return response(403, "use https")
+			}
+			return response(200, "page", cacheable)
+		})
+		for range 2 { // before and after an invalidation
+			release := w.hold()
+			plain := a.start("GET /a")
+			visitors := []*client{a.start("GET /a", https), a.start("GET /a", https), a.start("GET /a", https)}
+			releaseVisitors := w.hold()
+			release()
+			w.expect(plain, 403, "use https")
+			releaseVisitors()
+			for _, visitor := range visitors {
+				w.expect(visitor, 200, "page")
+			}
+			w.expectRequests(2)
+
+			sleep(15 * time.Second) // the marker has ended
+			b.get("/a", "page", https)
+			w.expectRequests(0)
+			b.invalidate("/a")
+			sleep(time.Millisecond)
+		}
+	})
+}
+
 func TestUnlistedHeaderSelectsAVariantOfAGuess(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.config.DefaultTTL = time.Minute
