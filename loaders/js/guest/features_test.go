@@ -95,6 +95,11 @@ func TestTopLevelThatLacksAClassNamesTheDirective(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	expectResult(t, strict+source, "words")
+
+	const unrelated = `if (!Intl.Segmenter) globalThis.isSimple = true; throw new Error("no setting"); export const load = () => 1`
+	if got := resultWithSettings(t, unrelated); !strings.Contains(got, "no setting") || strings.Contains(got, "Segmenter") {
+		t.Errorf("the script's own error is %q", got)
+	}
 }
 
 func TestFeatureTestsOfNodeModules(t *testing.T) {

@@ -78,7 +78,8 @@ func (r *run) thrown(v goja.Value) error {
 		if r.script.Program.hasFetchListener && r.exports.load == nil && strings.Contains(message, "addEventListener") {
 			message += "; " + serviceWorkerAdvice // the top level has called it on the global object, under any name
 		}
-		if r.absentMember != "" && r.exports.load == nil {
+		mayLackMember := r.absentMember != "" && (strings.HasPrefix(message, "TypeError") || strings.Contains(message, r.absentMember))
+		if mayLackMember && r.exports.load == nil {
 			message += "; Intl." + r.absentMember + ` is not supported: if the script needs it only to start, begin it with "use no fallbacks"`
 		}
 		e.Message = loader.Clean(message)
