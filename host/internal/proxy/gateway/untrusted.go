@@ -10,7 +10,7 @@ func (x *exchange) warnOfUntrustedProxy() {
 	if x.FromTrustedProxy() || x.warnedOfProxy.Swap(true) {
 		return
 	}
-	x.Log.Warn("a client's forwarding headers were removed, so the origin learns neither the visitor's scheme nor its address; "+
+	x.Log.Warn("a client's forwarding headers were removed, so the origin does not learn the visitor's address, and may not learn its scheme; "+
 		"if the client is your load balancer, list it in listen.proxy.trusted-proxies, or start the proxy with --trusted-proxies "+
 		"(on a Unix socket, set trust-unix-socket or --trust-unix-socket)", "client", x.clientAddress())
 }
