@@ -71,6 +71,7 @@ type Call struct {
 	// WithoutHost gives that request no Host header and no cf, as in release 0.5.0.
 	WithoutHost bool
 	// FollowsRedirects gives it redirect: "follow" instead of "manual". WithoutHost implies that.
+	// Only Go programs set it.
 	FollowsRedirects bool
 	// Fresh gives the call a runtime of its own, even if the script has pooled state.
 	Fresh bool
