@@ -154,6 +154,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.local = memory.NewLocal(budgets, log)
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
 	resources, _ := h.loaders.Resources().(owner.Resources)
+	h.local.LimitLoaders(resources.Loaders)
 	h.loaders.LendMemory(h.local.ReserveForLoader)
 	h.loaders.SetTrialReserver(h.local.ReserveForTrial)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them
@@ -260,7 +261,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.usage.Run(ctx) })
 	tasks.Go(func() { h.fileNames.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.reloader.ResizeBudgets, h.log) })
-	tasks.Go(func() { memory.Pace(ctx, h.local.Budget.Used) })
+	tasks.Go(func() { memory.Pace(ctx, h.local.Budget.Used, h.local.LoadersNeedMemory) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
 	return func() { cancel(); tasks.Wait() }

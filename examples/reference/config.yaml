@@ -189,7 +189,7 @@ limits:                                      # size and resource limits
   max-batch-bytes: 64MiB                     # maximum total size of the keys and values in a batch
   ## maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this
   max-inflight-bytes: 256MiB
-  ## memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory or of GOMEMLIMIT if less
+  ## memory of all JS workers and Wasm instances above which idle ones are closed, and loads may wait; default: a third of the container's or machine's memory or of GOMEMLIMIT if less
   # max-loader-memory: 2GiB
   ## memory of all namespaces' in-process caches, shared fairly between tenants; default: up to two thirds of the container's memory less max-loader-memory while loaders are open, or a quarter of the machine's
   # max-local-bytes: 1GiB

@@ -112,7 +112,7 @@ func (l *Limits) fields() field.Section {
 		{Name: "max-batch-keys", Doc: "maximum number of keys in a batch", Value: field.Count(&l.MaxBatchKeys, 1)},
 		{Name: "max-batch-bytes", Doc: "maximum total size of the keys and values in a batch", Value: field.Bytes(&l.MaxBatchBytes)},
 		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
-		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed; default: a third of the container's or machine's memory or of GOMEMLIMIT if less",
+		{Name: "max-loader-memory", Doc: "memory of all JS workers and Wasm instances above which idle ones are closed, and loads may wait; default: a third of the container's or machine's memory or of GOMEMLIMIT if less",
 			Example: "2GiB", Value: field.Unless(&l.MaxLoaderMemory, field.Memory(&l.MaxLoaderMemory))},
 		{Name: "max-local-bytes", Doc: "memory of all namespaces' in-process caches, shared fairly between tenants; default: up to two thirds of the container's memory less max-loader-memory while loaders are open, or a quarter of the machine's",
 			Example: "1GiB", Value: field.Unless(&l.MaxLocalBytes, field.Memory(&l.MaxLocalBytes))},

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"os"
+	"sync/atomic"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/host/internal/deploy/compiler"
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/dryrun"
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"
@@ -51,12 +53,19 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 	defer freeSlot()
 	defer o.reserveMemory(ctx, l, how).release() // for the compiler
 	cpu := cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
-	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu})
+	var peak atomic.Int64
+	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{
+		Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu, Budget: o.resources().Loaders, Peak: &peak,
+	})
 	cpu.Excuse()
 	cpu.Close()
 	o.reportUsage(ns, cpu)
-	if !job.Wasm { // decoding a module here can take as much memory as compiling it did
+	if !job.Wasm {
 		freeSlot()
+	} else if err == nil { // decoding a module here can take as much memory as compiling it did
+		var decoding *loadmem.Holder
+		decoding, err = o.resources().Loaders.Claim(ctx, loadmem.Options{Account: cpu}, loadmem.HeapOf(peak.Load()))
+		defer decoding.Remove()
 	}
 	if err != nil {
 		if !dryrun.Is(ctx) { // its directory is temporary, or that of a deployment

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/dryrun"
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"
 )
@@ -28,7 +29,8 @@ func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 func (o *Opener) Resources() any { return o.resources() }
 
 func (o *Opener) resources() owner.Resources {
-	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler}
+	loaders, _ := o.supervisor.Budget().Unwrap().(*loadmem.Budget)
+	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler, Loaders: loaders}
 }
 
 // SetMemoryBudget sets the memory budget of a supervised opener in bytes. 0 selects the default.
@@ -51,13 +53,8 @@ func (o *Opener) SetTrialReserver(reserve func(bytes int64) (release func())) {
 // reservation keeps the loaders' memory from being lent. A nil reservation keeps nothing.
 type reservation struct{ end func() }
 
-const (
-	// compileFactor is the memory for compiling code, as a multiple of its size.
-	compileFactor = 40
-	// trialAllowance is what a trial may take from the memory that cached values always leave. It covers a small
-	// loader with the default max-memory.
-	trialAllowance = 96 << 20
-)
+// compileFactor is the memory for compiling code, as a multiple of its size.
+const compileFactor = 40
 
 func (o *Opener) reserveMemory(ctx context.Context, l *config.Loader, how opening) *reservation {
 	switch {
@@ -65,7 +62,7 @@ func (o *Opener) reserveMemory(ctx context.Context, l *config.Loader, how openin
 		return nil
 	case o.reserveTrial != nil && (how.check || dryrun.Is(ctx)):
 		need := l.Limits.MaxMemory + compileFactor*int64(len(l.Source))
-		return &reservation{end: o.reserveTrial(max(need-trialAllowance, 0))}
+		return &reservation{end: o.reserveTrial(max(need-memory.TrialAllowance, 0))}
 	}
 	return &reservation{end: o.reclaim()}
 }

@@ -57,6 +57,14 @@ func (s *Scheduler) Account(o AccountOptions) *Account {
 	return &Account{scheduler: s, tenant: t, opts: o, line: line{first: make(chan struct{}, 1), vacated: make(chan struct{}, 1)}}
 }
 
+// TenantOf returns the tenant of an account, which may be nil.
+func TenantOf(a *Account) string {
+	if a == nil {
+		return ""
+	}
+	return a.opts.Tenant
+}
+
 // Close forgets the tenant if this was its last account, once it is within its cap.
 func (a *Account) Close() {
 	if a == nil {

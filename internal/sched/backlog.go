@@ -72,7 +72,11 @@ func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout ti
 	l.refuse = refuse
 	if l.enter(now, a.loadOf(ctx) != nil) {
 		err := l.run(limited, maxWait, run)
-		if err == nil || !errors.Is(context.Cause(limited), loader.ErrNotStarted) {
+		cause := context.Cause(limited)
+		if errors.Is(cause, loader.ErrHostResources) { // the loader may have handled a request that this has canceled
+			return cause
+		}
+		if err == nil || !errors.Is(cause, loader.ErrNotStarted) {
 			return err
 		}
 	}
@@ -86,6 +90,21 @@ func (a *Account) loadOf(ctx context.Context) *load {
 		return l
 	}
 	return nil
+}
+
+// RefuseLate ends those loads of an account whose time to be queued ends within margin. They fail with err, which
+// must wrap loader.ErrHostResources. The account may be nil.
+func RefuseLate(a *Account, margin time.Duration, err error) {
+	if a == nil {
+		return
+	}
+	a.scheduler.mu.Lock()
+	defer a.scheduler.mu.Unlock()
+	for _, l := range a.backlog.loads {
+		if time.Until(l.deadline) <= margin {
+			l.refuse(err)
+		}
+	}
 }
 
 // enter reports whether the load has joined the backlog. One that an older load waits for starts at once.

@@ -14,6 +14,7 @@ type Process struct {
 	runnable int // of tasks
 	charged  time.Duration
 	paused   bool
+	held     bool      // see Hold
 	counted  time.Time // up to when its tasks know of its pause
 }
 
@@ -92,7 +93,7 @@ func (p *Process) chargeUpTo(total time.Duration) {
 func (p *Process) addRunnable(change int) {
 	s := p.job.account.scheduler
 	switch p.runnable += change; {
-	case p.runnable == 0:
+	case p.runnable == 0 || p.held:
 		delete(s.processes, p)
 		s.move(&p.job, idle, short)
 	case p.job.state == idle:
@@ -160,6 +161,23 @@ func (p *Process) preempt(now time.Time) {
 func (p *Process) setPaused(paused bool) {
 	if p.paused != paused && p.system != nil {
 		p.paused = paused
-		p.system.setPaused(paused)
+		p.system.setPaused(paused || p.held)
+	}
+}
+
+// Hold stops a process whatever its turn, or lets it continue. Meanwhile it occupies no CPU, and its tasks'
+// TakePausedTime does not grow. p may be nil.
+func Hold(p *Process, held bool) {
+	if p == nil {
+		return
+	}
+	s := p.job.account.scheduler
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p.system != nil {
+		p.held = held
+		p.addRunnable(0)
+		p.system.setPaused(p.paused || held)
+		s.dispatch()
 	}
 }

@@ -37,6 +37,7 @@ type attempt struct {
 	fullHeap  bool          // it must run alone, in a worker that earlier calls have not enlarged
 	admitted  chan struct{} // closed when it leaves the queue
 	member    *member       // nil after admission: it must start an instance
+	seat      *seat         // the member's, from when the call runs; may be nil
 	activity  guest.Activity
 	evicted   bool // it was stopped because it computed for too long in a shared worker
 	overload  int  // pool.overloads when it began
@@ -87,13 +88,14 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 			return err
 		}
 		began := time.Now()
-		a.bodies = l.bodies.begin()
+		a.bodies = l.bodies.begin(&a.limit)
+		a.seat = a.member.seat
 		limited := l.startLimit(ctx, a, moveTime(evicted, l.spec.Timeout))
 		if l.attemptBegan != nil {
 			l.attemptBegan(limited)
 		}
-		if seat := a.member.seat; seat != nil {
-			a.task.RunIn(limited, seat.cpu)
+		if a.seat != nil {
+			a.task.RunIn(limited, a.seat.cpu)
 		}
 		c.Deadline, _ = limited.Deadline()
 		stopWatching := func() bool { return false }
@@ -109,9 +111,20 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		err = l.gate.verdict(ctx, limited, err)
 		limited.stop()
 		a.bodies.release()
+		// The script may have caught the error of a response that got no memory.
+		ended := a.bodies.holder.Load().Err()
+		if ended == nil && err != nil {
+			ended = a.seat.endedForMemory()
+		}
 		// Another call in its state may be the reason, and the script may have caught the error.
 		restricted := l.spec.State == Pooled && !c.Fresh && h.fetch.WasRestricted()
-		again := l.pool.release(a, err) || restricted
+		again := false
+		if ended != nil { // which is no reason to blame the call
+			err = ended
+			l.pool.withdraw(a)
+		} else {
+			again = l.pool.release(a, err) || restricted
+		}
 		if stuck {
 			leave = func() { // Close waits for the goroutine
 				go func() {

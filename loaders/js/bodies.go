@@ -4,6 +4,9 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+
+	"github.com/cocache/cocache/internal/loadmem"
+	"github.com/cocache/cocache/internal/sched"
 )
 
 // sharedBodyBytes is how many bytes of responses a namespace's calls may buffer together.
@@ -15,6 +18,9 @@ type bodyLimiter struct {
 	waits    atomic.Int64  // increases whenever a call has waited for buffers
 	waiting  atomic.Int64  // how many calls wait now
 	overflow chan struct{} // one element per call beyond sharedBodyBytes
+
+	memory  *loadmem.Budget // of all loaders; may be nil
+	account *sched.Account
 }
 
 // newBodyLimiter lets overflowCalls calls continue beyond sharedBodyBytes, each within its own
@@ -28,14 +34,17 @@ type bodyReservation struct {
 	limiter *bodyLimiter
 	waits   int64 // limiter.waits when the call began
 	waiting atomic.Bool
+	limit   *timeLimit                     // of the call
+	holder  atomic.Pointer[loadmem.Holder] // nil while the bodies are small
 
 	mu       sync.Mutex
 	bytes    int64 // guarded by mu
 	overflow bool  // guarded by mu
+	total    int64 // guarded by mu; also beyond sharedBodyBytes
 }
 
-func (l *bodyLimiter) begin() *bodyReservation {
-	return &bodyReservation{limiter: l, waits: l.waits.Load()}
+func (l *bodyLimiter) begin(limit *timeLimit) *bodyReservation {
+	return &bodyReservation{limiter: l, waits: l.waits.Load(), limit: limit}
 }
 
 // congested reports whether any call had to wait for buffers since this one began. So much data
@@ -51,6 +60,23 @@ func (l *bodyLimiter) congestedSince(waits int64) bool {
 func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if err := r.reserveInNamespace(ctx, bytes); err != nil {
+		return err
+	}
+	l := r.limiter
+	if r.total += bytes; r.total <= loadmem.SmallBuffers || l.memory == nil {
+		return nil
+	}
+	if r.holder.Load() == nil {
+		h := l.memory.Add(loadmem.Options{Account: l.account, End: func(error) { r.limit.stop() }})
+		h.CountCalls(1)
+		r.holder.Store(h)
+	}
+	return r.holder.Load().Grow(ctx, loadmem.Size{Heap: bytes})
+}
+
+// reserveInNamespace requires mu.
+func (r *bodyReservation) reserveInNamespace(ctx context.Context, bytes int64) error {
 	if err := ctx.Err(); err != nil || r.overflow {
 		return err
 	}
@@ -83,6 +109,7 @@ func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
 func (r *bodyReservation) release() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.holder.Load().Remove()
 	r.limiter.used.Add(-r.bytes)
 	if r.overflow {
 		<-r.limiter.overflow

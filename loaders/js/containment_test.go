@@ -98,7 +98,7 @@ func TestWhichTimeoutsAreRepeated(t *testing.T) {
 			}
 			worker.stalled = c.stalled
 			a.slowSource.Store(c.slowSource)
-			if a.bodies = newBodyLimiter(1).begin(); c.waited {
+			if a.bodies = newBodyLimiter(1).begin(nil); c.waited {
 				a.bodies.limiter.waits.Add(1)
 			}
 			if again := p.release(a, &loader.Error{Kind: loader.TimedOut, Limit: loader.LimitTimeout}); again != c.again {
@@ -140,7 +140,7 @@ func TestBufferedBodiesAreBounded(t *testing.T) {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			r, neighbor := limiter.begin(), limiter.begin()
+			r, neighbor := limiter.begin(nil), limiter.begin(nil)
 			if err := r.Reserve(ctx, sharedBodyBytes); err != want {
 				t.Fatalf("error = %v, want %v", err, want)
 			}

@@ -268,7 +268,7 @@ func (p *pool) release(a *attempt, err error) (again bool) {
 	return again
 }
 
-// withdraw ends an attempt that has not run.
+// withdraw ends an attempt that has no outcome of its own.
 func (p *pool) withdraw(a *attempt) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/internal/budget"
@@ -42,7 +43,8 @@ type supervised struct {
 	*worker.Process
 	class     class
 	compiling chan struct{} // one element per compilation
-	memory    *budget.Entry
+	memory    *loadmem.Holder
+	cpu       *sched.Process // nil in a shared worker; may be nil
 	scale     child.Scale
 	calls     atomic.Int64 // including compilations
 	lastUsed  atomic.Int64 // on Supervisor.clock
@@ -78,8 +80,7 @@ func (s *seat) Close() {
 	sup.mu.Unlock()
 	switch {
 	case last:
-		w.memory.Remove()
-		w.Close()
+		w.close()
 	case s.Script != nil:
 		s.Unload()
 	}
@@ -91,13 +92,30 @@ func (s *seat) countCalls(delta int64) {
 	if s != nil {
 		s.worker.calls.Add(delta)
 		s.worker.lastUsed.Store(s.supervisor.clock.Add(1))
-		s.worker.memory.Touch()
+		s.worker.memory.CountCalls(delta)
 	}
 }
 
 func (s *seat) crowded() bool { return s != nil && s.worker.calls.Load() >= maxSharedCalls }
 
 func (s *seat) grown() bool { return s != nil && s.worker.Grown() }
+
+// holder returns the memory of the seat's worker, or nil.
+func (s *seat) holder() *loadmem.Holder {
+	if s == nil {
+		return nil
+	}
+	return s.worker.memory
+}
+
+// endedForMemory returns the error of the calls in a dedicated worker that was ended for lack of memory, or nil.
+// Those of a shared worker run again in dedicated ones, which shows whose memory it was.
+func (s *seat) endedForMemory() error {
+	if s == nil || s.worker.class != (class{}) {
+		return nil
+	}
+	return s.worker.memory.Err()
+}
 
 // memoryBytes is the seat's part of the worker's resident memory.
 func (s *seat) memoryBytes() int64 {
@@ -124,9 +142,12 @@ func (s *Supervisor) place(ctx context.Context, owner *Spec, spec *worker.Spec) 
 		if spec.Sharing != nil {
 			st.cpu = owner.CPU.Lane()
 		} else {
-			st.cpu = st.worker.Watch(owner.CPU)
+			st.cpu = st.worker.cpu
 		}
 		err = st.compile(ctx, spec)
+		if ended := st.endedForMemory(); ended != nil {
+			err = ended
+		}
 		if st.countCalls(-1); err != nil {
 			st.Close()
 			return nil, err
@@ -195,12 +216,31 @@ func (s *Supervisor) seatInRunningWorker(st *seat, c class) bool {
 }
 
 func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) error {
-	p, err := s.start(ctx, st.owner.Worker)
+	memory := budget.Of(s.memory)
+	options := loadmem.Options{Account: st.owner.CPU, Shared: c != class{}}
+	claim, err := memory.Claim(ctx, options, loadmem.Size{Mapped: minWorkerMemory})
 	if err != nil {
 		return err
 	}
+	p, err := s.start(ctx, st.owner.Worker)
+	if err != nil {
+		claim.Remove()
+		return err
+	}
 	w := &supervised{Process: p, class: c, compiling: make(chan struct{}, maxCompilations)}
-	w.memory = s.memory.Add(func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) }, func() { s.retireSeats(w) })
+	options.Measure = func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) }
+	options.Reclaim = func() bool { return s.retireSeats(w) }
+	options.End = func(error) {
+		w.close()
+		s.retireSeats(w)
+	}
+	if !options.Shared { // pausing a shared worker would delay other tenants
+		w.cpu = p.Watch(st.owner.CPU)
+		options.Pause = func(paused bool) { sched.Hold(w.cpu, paused) }
+	}
+	w.memory = memory.Add(options)
+	claim.Remove()
+	w.memory.Measure()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.workers = append(s.workers, w)
@@ -214,8 +254,14 @@ func (w *supervised) add(st *seat) {
 	st.countCalls(1)
 }
 
-// retireSeats closes a worker's idle seats.
-func (s *Supervisor) retireSeats(w *supervised) {
+// close ends the worker. Its memory counts until it is gone.
+func (w *supervised) close() {
+	w.Close()
+	w.memory.Remove()
+}
+
+// retireSeats closes a worker's idle seats, and reports whether it has no others.
+func (s *Supervisor) retireSeats(w *supervised) bool {
 	s.mu.Lock()
 	seats := slices.Clone(w.seats)
 	s.mu.Unlock()
@@ -224,4 +270,5 @@ func (s *Supervisor) retireSeats(w *supervised) {
 			(*retire)()
 		}
 	}
+	return w.calls.Load() == 0
 }

@@ -14,7 +14,7 @@ const maxExtensions = maxAttempts - 1
 // overloaded during that period. Then the attempt continues for another period, because running it
 // again would repeat its requests when there is already too much to do. A period in which the
 // attempt itself waited for response buffers is like time in the queue, and does not count. Neither
-// does the time in which its worker was paused, or older calls delayed it.
+// does the time in which its worker was paused, it waited for memory, or older calls delayed it.
 //
 // A context that is derived from it reports the timeout only through context.Cause.
 type timeLimit struct {
@@ -26,9 +26,10 @@ type timeLimit struct {
 	mu         sync.Mutex // guards the following fields; the pool's mutex is taken first
 	timer      *time.Timer
 	deadline   time.Time
-	waits      int64 // bodyLimiter.waits when the current period began
-	overloads  int   // pool.overloads when it began
-	queued     bool  // the attempt was waiting for buffers when it began
+	waits      int64         // bodyLimiter.waits when the current period began
+	overloads  int           // pool.overloads when it began
+	queued     bool          // the attempt was waiting for buffers when it began
+	memoryWait time.Duration // attempt.memoryWait when it began
 	extended   bool
 	extensions int  // those that count
 	overloaded bool // the time ran out although the overload continued
@@ -42,6 +43,7 @@ func (l *single) startLimit(ctx context.Context, a *attempt, spent time.Duration
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.waits, t.overloads, t.deadline = a.bodies.waits, a.overload, time.Now().Add(period)
+	t.memoryWait = a.memoryWait()
 	t.timer = time.AfterFunc(period, t.expire)
 	return t
 }
@@ -58,17 +60,25 @@ func (t *timeLimit) expire() {
 	}
 }
 
-// makeUpForPauses adds the time in which the attempt or its worker had to wait for the CPU, if there was any.
+// makeUpForPauses adds the time in which the attempt or its worker had to wait for the CPU or for memory, if there was any.
 func (t *timeLimit) makeUpForPauses() bool {
 	paused := t.attempt.task.TakePausedTime()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	memoryWait := t.attempt.memoryWait()
+	paused += memoryWait - t.memoryWait
+	t.memoryWait = memoryWait
 	if paused == 0 || t.Err() != nil {
 		return false
 	}
 	t.deadline = time.Now().Add(paused)
 	t.timer.Reset(paused)
 	return true
+}
+
+// memoryWait grows while the attempt's worker or one of its responses waits for memory.
+func (a *attempt) memoryWait() time.Duration {
+	return a.seat.holder().Waited() + a.bodies.holder.Load().Waited()
 }
 
 func (t *timeLimit) extend() bool {

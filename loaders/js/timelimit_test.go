@@ -103,7 +103,7 @@ func TestBusyCallIsNotLagging(t *testing.T) {
 func TestCongestionEvictsOnlyTheComputingCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := openTrusted(t, Spec{})
-		a := &attempt{pool: l.pool, bodies: l.bodies.begin()}
+		a := &attempt{pool: l.pool, bodies: l.bodies.begin(nil)}
 		if err := l.pool.acquire(t.Context(), a); err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/internal/httpresult"
 	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/loaders/tally"
@@ -28,7 +27,6 @@ type single struct {
 	giveBack func() error // the program
 	pool     *pool
 	holdings holdings
-	usage    *budget.Entry
 	tally    tally.Tally
 
 	reruns       atomic.Uint64
@@ -80,7 +78,6 @@ func batchLen(reqs []loader.Request) int {
 // Close implements Loader.
 func (l *single) Close() error {
 	l.pool.close()
-	l.usage.Remove()
 	return l.giveBack()
 }
 
@@ -99,12 +96,17 @@ func (l *single) runInSlot(ctx context.Context, kind abi.Kind, reqs []loader.Req
 		return nil, err
 	}
 	defer l.pool.release(slot)
+	ctx, cancel := slot.interruptible(ctx)
+	defer cancel()
 	hasState := slot.inst != nil && l.spec.Isolation == Pooled
 	out, full, err := l.attempt(ctx, slot, kind, reqs)
-	if full && hasState { // what earlier calls have left may be the cause
+	if full && hasState && slot.holder.Err() == nil { // what earlier calls have left may be the cause
 		l.noteRerun(ctx)
 		slot.clear()
 		out, _, err = l.attempt(ctx, slot, kind, reqs)
+	}
+	if ended := slot.holder.Err(); ended != nil { // the module may have handled a request that failed for that reason
+		return nil, ended
 	}
 	return out, err
 }
@@ -130,6 +132,8 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	full = c.memory.refused && (err != nil || len(reported) > 0) && c.Err() == nil
 	// Whatever went wrong may have left the guest's memory half changed or full.
 	switch {
+	case slot.holder.Err() != nil:
+		slot.discard(causeCeiling)
 	case err != nil:
 		c.overflow = slot.inst.stackOverflow(l.program.gated)
 		slot.discard(causeUnfinished)
@@ -189,15 +193,16 @@ func (l *single) Figures() tally.Figures {
 
 // start gives the slot an instance if it has none.
 func (l *single) start(c *call, s *slot) error {
-	l.usage.Touch()
 	if s.inst != nil {
 		return nil
 	}
 	l.noteReplacement(c)
 	if err := l.program.instantiate(c, s, &l.holdings); err != nil {
+		if ended := s.holder.Err(); ended != nil {
+			return ended
+		}
 		return l.lost(c.failure(err))
 	}
-	l.usage.Update()
 	return nil
 }
 

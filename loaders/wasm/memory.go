@@ -47,8 +47,10 @@ func (m *memory) Reallocate(size uint64) []byte {
 		m.refused = true
 		return nil
 	}
-	if have := max(m.size, m.initial); size > have && m.grow(int64(size-have)) != nil {
-		return nil
+	if have := max(m.size, m.initial); size > have {
+		if err := m.grow(int64(size - have)); err != nil {
+			panic(err) // ends the call, which could otherwise take this for its own limit and return another value
+		}
 	}
 	m.resize(size)
 	return m.bytes[:size:size]

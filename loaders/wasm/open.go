@@ -128,7 +128,6 @@ func open(ctx context.Context, spec Spec) (Loader, error) {
 			units.SizeText(need), loader.LimitMemory, units.SizeText(spec.MaxMemory)), giveBack())
 	}
 	l := &single{spec: spec, program: program, giveBack: giveBack, pool: newPool(limitsOf(&spec))}
-	l.usage = spec.Budget.Add(l.holdings.bytes.Load, l.pool.closeIdle)
 	l.spec.Module = nil // compiled
 	if program.unkept != nil {
 		spec.Capabilities.Log.Warn("cannot cache the compiled module; it will be compiled again at the next start", "error", loader.Clean(program.unkept.Error()))

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/loadmem"
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -34,20 +36,24 @@ type poolLimits struct {
 	// computing limits admission by the calls that are not waiting for I/O. More
 	// of them would only share the CPUs until all of them time out.
 	computing int
-	memory    int64          // bytes shared by all instances but those in overflow slots
-	process   *budget.Budget // while it is exceeded, the pool does not grow beyond one instance
+	memory    int64           // bytes shared by all instances but those in overflow slots
+	process   *loadmem.Budget // while it is exceeded, the pool does not grow beyond one instance
+	account   *sched.Account  // whose tenant's share of process the instances count toward
 }
 
 func limitsOf(s *Spec) poolLimits {
-	if s.MaxInstances > 0 {
-		return poolLimits{calls: s.MaxInstances, computing: s.MaxInstances, memory: math.MaxInt64, process: s.Budget}
-	}
-	return poolLimits{
+	limits := poolLimits{
 		calls:     defaultMaxCalls,
 		computing: max(DefaultMaxInstances, runtime.GOMAXPROCS(0)),
 		memory:    (DefaultMaxInstances - overflowSlots) * s.MaxMemory,
-		process:   s.Budget,
+		process:   budget.Of(s.Budget),
+		account:   s.CPU,
 	}
+	if s.MaxInstances > 0 {
+		limits.calls, limits.computing = s.MaxInstances, s.MaxInstances
+		limits.memory = math.MaxInt64
+	}
+	return limits
 }
 
 // pool lends instances to one call at a time. It grows with demand inside its
@@ -95,6 +101,7 @@ func (p *pool) acquire(ctx context.Context) (*slot, error) {
 		if s := p.admit(); s != nil {
 			p.calls++
 			p.computing++
+			s.holder.CountCalls(1)
 			return s, nil
 		}
 		if err := p.wait(ctx); err != nil {
@@ -134,6 +141,7 @@ func (p *pool) admit() *slot {
 		return nil
 	}
 	if s := (&slot{pool: p}); p.cover(s, p.typical) {
+		s.holder = p.limits.process.Add(loadmem.Options{Account: p.limits.account, Reclaim: s.closeIfIdle, End: s.end})
 		return s
 	}
 	return nil
@@ -179,10 +187,16 @@ func (p *pool) release(s *slot) {
 		p.typical += (used - p.typical) / 8
 	}
 	s.call, s.callBytes = nil, 0
+	s.cancel = nil
+	if s.inst != nil && s.holder.Err() != nil {
+		s.discard(causeCeiling)
+	}
 	if s.inst == nil {
 		p.free(s)
 		return
 	}
+	s.returnBuffers(s.buffers)
+	s.holder.CountCalls(-1)
 	p.setReserved(s, min(s.reserved, s.instanceBytes))
 	s.idleSince = time.Now()
 	p.idle = append(p.idle, s)
@@ -191,15 +205,19 @@ func (p *pool) release(s *slot) {
 
 // free returns everything that a slot without an instance has reserved.
 func (p *pool) free(s *slot) {
+	s.holder.Remove()
 	p.setReserved(s, 0)
 	if s.overflow {
 		p.overflow--
 	}
 }
 
-func (p *pool) evictOldest(cause discardCause) {
-	s := p.idle[0]
-	p.idle = slices.Delete(p.idle, 0, 1)
+func (p *pool) evictOldest(cause discardCause) { p.evict(0, cause) }
+
+// evict closes the idle instance with an index.
+func (p *pool) evict(i int, cause discardCause) {
+	s := p.idle[i]
+	p.idle = slices.Delete(p.idle, i, i+1)
 	s.discard(cause)
 	p.free(s)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/loaders/wasm/extism"
 	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
@@ -126,7 +127,10 @@ func (p *program) compile(ctx context.Context) (err error) {
 // initializers run under the limits of the call.
 func (p *program) instantiate(c *call, s *slot, h *holdings) error {
 	initial := int64(p.gated.Memory) * pageSize
-	if err := s.grow(initial + p.gated.Overhead + stackFactor*initialStack); err != nil {
+	if err := s.reserveInitialStack(); err != nil {
+		return err
+	}
+	if err := s.grow(loadmem.Size{Mapped: initial, Heap: p.gated.Overhead}); err != nil {
 		return err
 	}
 	if p.gated.HasStart {
@@ -135,7 +139,7 @@ func (p *program) instantiate(c *call, s *slot, h *holdings) error {
 		}
 		defer s.Release(gate.Stack)
 	}
-	mem := &memory{holdings: h, limit: uint64(c.spec.MaxMemory), grow: s.grow, initial: uint64(initial)}
+	mem := &memory{holdings: h, limit: uint64(c.spec.MaxMemory), grow: s.growMemory, initial: uint64(initial)}
 	c.memory = mem
 	d, ctx := newDialect(c, s)
 	// No name, so that there may be many, and no start functions: which one
@@ -154,7 +158,7 @@ func (p *program) instantiate(c *call, s *slot, h *holdings) error {
 	}
 	s.inst.started(c)
 	if c.spec.Isolation == Reset && !p.gated.Lasting && c.spec.ABI == Native { // a plug-in has vars in its host
-		if err := s.grow(int64(s.inst.begun)); err != nil {
+		if err := s.growHeap(int64(s.inst.begun)); err != nil {
 			s.retire()
 			return err
 		}
@@ -168,7 +172,7 @@ func newDialect(c *call, s *slot) (dialect, context.Context) {
 	switch c.spec.ABI {
 	case Extism:
 		plugin := newPlugin(c.spec)
-		plugin.OnGrow(s.grow)
+		plugin.OnGrow(s.growHeap)
 		return plugin, plugin.Begin(c)
 	case WASI:
 		return &command{}, c

@@ -15,6 +15,7 @@ const (
 	causeIdle
 	causeSharedMemory
 	causeServiceMemory
+	causeCeiling
 	discardCauses
 )
 
@@ -27,6 +28,7 @@ var causeTexts = [discardCauses]string{
 	causeIdle:          "it was idle for " + idleTimeout.String(),
 	causeSharedMemory:  "the namespace's other instances needed its memory; see loader.limits.max-instances",
 	causeServiceMemory: "it was idle while the service was short of memory",
+	causeCeiling:       "its call was ended, because the service was short of memory",
 }
 
 // discard closes an instance that would otherwise have served the next call.

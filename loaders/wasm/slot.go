@@ -2,10 +2,12 @@ package wasm
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
 )
@@ -22,9 +24,10 @@ const (
 // slot is the place of one instance in a pool. It accounts for the memory that a
 // guest can make its host allocate: linear memory, tables, stack and buffers.
 type slot struct {
-	pool *pool
-	inst *instance // nil until the instance is started and after it is retired
-	call *call     // nil while idle
+	pool   *pool
+	inst   *instance       // nil until the instance is started and after it is retired
+	call   *call           // nil while idle
+	holder *loadmem.Holder // its part of the memory of all loaders; may be nil
 
 	// Guarded by pool.mu.
 	instanceBytes int64 // in use until the instance is closed
@@ -32,6 +35,9 @@ type slot struct {
 	reserved      int64 // of the pool's shared budget
 	overflow      bool  // runs outside the shared budget
 	idleSince     time.Time
+	held          loadmem.Size       // by holder, for the instance
+	buffers       int64              // held by holder, for the call
+	cancel        context.CancelFunc // ends the call; may be nil
 }
 
 var _ hostcall.Resources = (*slot)(nil)
@@ -47,46 +53,135 @@ func (s *slot) clear() {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
 	s.instanceBytes, s.callBytes = 0, 0
+	s.returnBuffers(s.buffers)
+	s.holder.Shrink(s.held)
+	s.held = loadmem.Size{}
+}
+
+// interruptible returns the context for the slot's call, which ends if the call is ended for lack of memory.
+func (s *slot) interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	s.cancel = cancel
+	if s.holder.Err() != nil {
+		cancel()
+	}
+	return ctx, cancel
+}
+
+// end stops the slot's call, whose release then closes the instance.
+func (s *slot) end(error) {
+	s.pool.mu.Lock()
+	if s.cancel != nil {
+		s.cancel()
+	}
+	s.pool.mu.Unlock()
+	s.closeIfIdle()
+}
+
+func (s *slot) closeIfIdle() bool {
+	p := s.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := slices.Index(p.idle, s)
+	if i >= 0 {
+		p.evict(i, causeServiceMemory)
+	}
+	return i >= 0
 }
 
 // grow reserves memory for the lifetime of the instance. It fails only if the
 // current call ends while it waits.
-func (s *slot) grow(bytes int64) error { return s.charge(s.call, &s.instanceBytes, bytes) }
-
-// Reserve implements hostcall.Resources.
-func (s *slot) Reserve(ctx context.Context, bytes int64) error {
-	return s.charge(ctx, &s.callBytes, bytes)
-}
-
-func (s *slot) charge(ctx context.Context, counter *int64, bytes int64) error {
+func (s *slot) grow(size loadmem.Size) error {
 	p := s.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if err := s.charge(s.call, &s.instanceBytes, size.Mapped+size.Heap); err != nil {
+		return err
+	}
+	if err := s.hold(s.call, size); err != nil {
+		return err
+	}
+	s.held.Mapped += size.Mapped
+	s.held.Heap += size.Heap
+	return nil
+}
+
+func (s *slot) growMemory(bytes int64) error { return s.grow(loadmem.Size{Mapped: bytes}) }
+func (s *slot) growHeap(bytes int64) error   { return s.grow(loadmem.Size{Heap: bytes}) }
+
+// reserveInitialStack concerns only the pool's budget. Most instances use little of that stack, and it would be the
+// larger part of each small one.
+func (s *slot) reserveInitialStack() error {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	return s.charge(s.call, &s.instanceBytes, stackFactor*initialStack)
+}
+
+// Reserve implements hostcall.Resources.
+func (s *slot) Reserve(ctx context.Context, bytes int64) error {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	if err := s.charge(ctx, &s.callBytes, bytes); err != nil || s.callBytes <= loadmem.SmallBuffers {
+		return err
+	}
+	if err := s.hold(ctx, loadmem.Size{Heap: bytes}); err != nil {
+		return err
+	}
+	s.buffers += bytes
+	return nil
+}
+
+// charge waits for room in the pool's own budget. It requires pool.mu.
+func (s *slot) charge(ctx context.Context, counter *int64, bytes int64) error {
+	p := s.pool
 	covered := func() bool { return p.cover(s, s.instanceBytes+s.callBytes+bytes) }
 	if !covered() {
-		p.starved++
-		defer func() {
-			p.starved--
-			p.notify()
-		}()
-		for !covered() {
-			if err := p.waitForMemory(ctx); err != nil {
-				return err
+		s.holder.SetBlocked(true)
+		defer s.holder.SetBlocked(false)
+		err := p.waitForMemory(ctx, func(ctx context.Context) error {
+			for !covered() {
+				if err := p.wait(ctx); err != nil {
+					return err
+				}
 			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
 	}
 	*counter += bytes
 	return nil
 }
 
-// waitForMemory is wait. If ctx is a call, its guest is waiting, and its time stands still.
-func (p *pool) waitForMemory(ctx context.Context) error {
+// hold waits for room in the memory of all loaders. It requires pool.mu.
+func (s *slot) hold(ctx context.Context, size loadmem.Size) error {
+	if s.holder.TryGrow(size) {
+		return nil
+	}
+	return s.pool.waitForMemory(ctx, func(ctx context.Context) error {
+		s.pool.mu.Unlock()
+		defer s.pool.mu.Lock()
+		return s.holder.Grow(ctx, size)
+	})
+}
+
+// waitForMemory calls wait, and admits no call meanwhile. If ctx is a call, its guest is waiting, and its
+// time stands still.
+func (p *pool) waitForMemory(ctx context.Context, wait func(context.Context) error) error {
+	p.starved++
+	defer func() {
+		p.starved--
+		p.notify()
+	}()
 	if guest, ok := ctx.(interface {
 		AwaitShared(func(context.Context) error) error
 	}); ok {
-		return guest.AwaitShared(p.wait)
+		return guest.AwaitShared(wait)
 	}
-	return p.wait(ctx)
+	return wait(ctx)
 }
 
 // Release implements hostcall.Resources.
@@ -95,8 +190,15 @@ func (s *slot) Release(bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.callBytes -= bytes
+	s.returnBuffers(min(bytes, s.buffers))
 	p.setReserved(s, max(s.reserved-bytes, 0))
 	p.notify()
+}
+
+// returnBuffers requires pool.mu.
+func (s *slot) returnBuffers(bytes int64) {
+	s.buffers -= bytes
+	s.holder.Shrink(loadmem.Size{Heap: bytes})
 }
 
 // SetBlocked implements hostcall.Resources.
@@ -118,7 +220,7 @@ func (s *slot) GrowStack(missing int32) bool {
 		return false
 	}
 	more := min(max(missing, s.inst.stack), maxStack(s.call.spec.MaxMemory)-s.inst.stack)
-	if more < missing || s.grow(stackFactor*int64(more)) != nil {
+	if more < missing || s.growHeap(stackFactor*int64(more)) != nil {
 		return false
 	}
 	s.inst.stack += more

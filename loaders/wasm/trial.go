@@ -31,6 +31,8 @@ func (l *single) try(ctx context.Context) error {
 		return err
 	}
 	defer l.pool.release(slot)
+	ctx, cancel := slot.interruptible(ctx)
+	defer cancel()
 	c := l.begin(ctx, slot) // without a task, so that a tenant over its share cannot make a reload fail
 	defer c.End()
 	var stopwatch sched.Stopwatch
@@ -43,6 +45,5 @@ func (l *single) try(ctx context.Context) error {
 		l.program.trials.Store(key, nil)
 	}
 	slot.retire()
-	l.usage.Update()
 	return nil
 }

@@ -38,7 +38,9 @@ var tiers = []string{
 	"runtime/cocache",
 
 	// The loaders.
-	"internal/sched loaders/child loaders/redact loaders/internal/...",
+	"internal/sched",
+	"internal/loadmem",
+	"loaders/child loaders/redact loaders/internal/...",
 	"loaders/capability",
 	"loaders/tally loaders/internal/postgres",
 	"internal/httploader",
@@ -96,7 +98,7 @@ var boundaries = []struct{ packages, mustNotImport, except, reason string }{
 	{"runtime/l1", "runtime/l2 runtime/loader runtime/stamp", "", "L1 decides nothing, so it needs no other tier and no loader"},
 	{"runtime/l2", "lua runtime", "runtime/stamp runtime/internal/segments", "L2 knows no Redis and no loader"},
 	{"runtime/join runtime/transaction", "runtime/l1 runtime/l2", "", "they use a cache and store nothing"},
-	{"loaders internal/httploader internal/sqlloader internal/sched", "lua runtime internal/invalidator internal/memshare internal/regionlog",
+	{"loaders internal/httploader internal/sqlloader internal/sched internal/loadmem", "lua runtime internal/invalidator internal/memshare internal/regionlog",
 		"runtime/loader runtime/notice runtime/policy runtime/stack runtime/units", "a loader needs its contract and nothing of the cache"},
 	{"host/internal/replication/cdc", "host/config", "", "a consumer is independent of the configuration and its reloads"},
 	{"host/internal/registry host/internal/proxy/httpcache", "host/httpapi host/respapi host/listen host/internal/proxy/gateway host/internal/routes",

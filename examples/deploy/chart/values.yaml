@@ -51,6 +51,8 @@ listeners:
     service: { type: ClusterIP, port: 9090, annotations: {} }
 
 # The service derives its memory budgets and its number of CPUs from the limits, so both are required.
+# Modules and sandboxed scripts stay within the memory limit. If a process plug-in or a trusted script exhausts it, the kernel
+# may kill the service first, unless the requests equal the limits.
 resources:
   requests: { cpu: 1, memory: 2Gi }
   limits: { cpu: 2, memory: 2Gi }

@@ -30,10 +30,10 @@ func TestReclaimsLeastRecentlyUsedFirst(t *testing.T) {
 		}
 		expect([3]int64{10, 0, 10}, false)
 		third.Store(20)
-		time.Sleep(interval)
+		time.Sleep(time.Second)
 		expect([3]int64{0, 0, 20}, false)
 		b.SetLimit(5)
-		time.Sleep(interval)
+		time.Sleep(time.Second)
 		expect([3]int64{}, true)
 		busy.Remove()
 		busy.Update()

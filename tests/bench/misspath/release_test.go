@@ -15,7 +15,10 @@ import (
 	"github.com/cocache/cocache/tests/support/released"
 )
 
-var compareRelease = flag.Bool("compare-release", false, "compare loads with those of the last release")
+var (
+	compareRelease = flag.Bool("compare-release", false, "compare loads with those of the last release")
+	baseline       = flag.String("baseline", "", "TestRelease: compare with this cocache-run instead of release 0.5.0, whose targets still apply")
+)
 
 // plainScripts is how many of them the start and the memory are measured with.
 const plainScripts = 41
@@ -28,7 +31,10 @@ type releaseBench struct {
 // TestRelease compares the cost of loads with that of release 0.5.0.
 func TestRelease(t *testing.T) {
 	prereq.OptIn(t, *compareRelease, "-compare-release")
-	b := &releaseBench{ours: *binary, release: released.Version("0.5.0").Binary(t)}
+	b := &releaseBench{ours: *binary, release: *baseline}
+	if b.release == "" {
+		b.release = released.Version("0.5.0").Binary(t)
+	}
 	if b.ours == "" {
 		b.ours = harness.Build(t)
 	}

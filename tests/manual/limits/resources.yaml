@@ -16,7 +16,11 @@ limits:
   - name: Memory of JS workers and Wasm instances
     field: limits.max-loader-memory
     scope: instance
-    beyond: Idle ones are closed, and pools stop growing.
+    beyond: Idle ones are closed, and pools stop growing. Near the [ceiling](memory.md#loaders), which is at least 1.25 times as high, loads wait or get 503 `overloaded`.
+  - name: Wait of a load for the loaders' memory
+    constant: internal/loadmem.maxWait
+    scope: wait
+    beyond: 503 `overloaded`, or earlier if the load's lease ends
   - name: Memory for large answers
     field: limits.max-buffer-bytes
     scope: instance

@@ -16,9 +16,11 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/guest"
@@ -56,8 +58,10 @@ type request struct {
 // Limits bound the child process.
 type Limits struct {
 	Timeout time.Duration
-	Memory  int64          // resident bytes
-	CPU     *sched.Account // is charged for the process; may be nil
+	Memory  int64           // resident bytes
+	CPU     *sched.Account  // is charged for the process; may be nil
+	Budget  *loadmem.Budget // of all loaders; may be nil
+	Peak    *atomic.Int64   // receives the most memory that Budget has measured; may be nil
 }
 
 // LimitError is code whose compilation exceeded a limit.
@@ -111,6 +115,19 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 	}
 	_ = child.Limit(cmd, mappedFactor*limits.Memory+mappedMargin) // not every system supports it
 	watched := limits.CPU.Watch(cmd.Process)
+	holder := limits.Budget.Add(loadmem.Options{
+		Account: limits.CPU,
+		End:     cancel,
+		Measure: func() int64 {
+			bytes := child.PrivateMemory(cmd.Process.Pid)
+			if limits.Peak != nil {
+				limits.Peak.Store(max(limits.Peak.Load(), bytes))
+			}
+			return bytes
+		},
+		Pause: func(paused bool) { sched.Hold(watched, paused) },
+	})
+	holder.CountCalls(1)
 	exited := make(chan struct{})
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -120,12 +137,15 @@ func Compile(ctx context.Context, worker []string, job Job, limits Limits) error
 	})
 	_ = gob.NewEncoder(stdin).Encode(request{job, limits.Timeout, limits.Memory}) // if the child is gone, Wait says why
 	err = cmd.Wait()
+	holder.Remove()
 	watched.Close(cmd.ProcessState)
 	close(exited)
 	watcher.Wait()
 
 	var v verdict
 	switch {
+	case errors.Is(context.Cause(ctx), timedOut) && holder.Waited() > 0:
+		return fmt.Errorf("the compiler waited for memory during deploy.compile-timeout: %w", loader.ErrHostResources)
 	case errors.Is(context.Cause(ctx), timedOut) && cmd.ProcessState != nil && wasStarved(limits.Timeout, cmd.ProcessState):
 		return fmt.Errorf("the compiler had a CPU for less than half of deploy.compile-timeout: %w", loader.ErrHostResources)
 	case ctx.Err() != nil:

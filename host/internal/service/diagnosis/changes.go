@@ -199,6 +199,11 @@ func (e *examination) raise(setting string) string {
 	if name == cause.OtherSubject || name == "limits.max-key-bytes" { // such keys are more likely a client's fault
 		return ""
 	}
+	if name == "limits.max-loader-memory" { // only the loads of those who hold more than their share fail
+		holder := cmp.Or(nsname.Parse(e.Storage).Tenant, e.definition().Tenant, e.Name)
+		return "The loaders of " + holder + " ask for more than their share of the instance's memory. Lower their " +
+			"loader.limits.max-memory or max-instances. If that much is intended, raise the container's memory or " + name + "."
+	}
 	var plan string
 	if nsname.Parse(e.Storage).Tenant != "" {
 		plan = ", which the tenant's plan may set or bound."

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/memshare"
 )
 
@@ -35,6 +36,9 @@ type Local struct {
 	mu      sync.Mutex // held while values are evicted
 	loaders int        // guarded by mu; the reservations
 	trials  int64      // guarded by mu; the bytes of ReserveForTrial
+	loan    int64      // guarded by mu; see lend
+
+	loaderMemory *loadmem.Budget // may be nil
 }
 
 // NewLocal returns a budget for a service without loaders.
@@ -81,6 +85,13 @@ func (l *Local) reserve(loaders int, trialBytes int64) (release func()) {
 func (l *Local) apply() {
 	s := l.settings.Load()
 	limit := max(s.localLimit(l.loaders > 0)-l.trials, s.localLimit(true))
+	l.setLimit(max(limit-l.loan, s.localLimit(true)/8))
+	if l.loaderMemory != nil {
+		l.loaderMemory.SetCeiling(l.ceiling(s, limit))
+	}
+}
+
+func (l *Local) setLimit(limit int64) {
 	if limit == l.Budget.Limit() {
 		return
 	}
@@ -88,7 +99,7 @@ func (l *Local) apply() {
 	l.Budget.SetLimit(limit)
 	if excess > 0 {
 		l.log.Info("evicted cached values, because their memory budget has shrunk",
-			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0 || l.trials > 0)
+			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0 || l.trials > 0 || l.loan > 0)
 	}
 	if excess > ampleHeadroom/4 {
 		debug.FreeOSMemory() // Go would take minutes to return the pages

@@ -17,7 +17,8 @@ const (
 	// smallestHeapGoal is Go's at the default percentage. It grows with the percentage.
 	smallestHeapGoal = 4 << 20
 	// ampleHeadroom is the garbage per cycle above which more of it saves little CPU time.
-	ampleHeadroom = 64 << 20
+	ampleHeadroom        = 64 << 20
+	tightHeadroomDivisor = 32
 	// recheckDelay covers a collection that nextCollection misses.
 	recheckDelay = 50 * time.Millisecond
 )
@@ -27,9 +28,10 @@ const (
 // A small heap gets more room. Under load it would be collected several times a second, which
 // delays more than one request in a hundred. A large heap gets less, and the least for its cached
 // values, which have no pointers and cost the collector almost nothing. cached returns their bytes.
+// While isTight reports that loaders need the memory, the room is at most 1/tightHeadroomDivisor of it.
 //
 // Pace returns at once if GOGC or the embedding program has chosen a percentage.
-func Pace(ctx context.Context, cached func() int64) {
+func Pace(ctx context.Context, cached func() int64, isTight func() bool) {
 	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
 	if metrics.Read(sample); os.Getenv("GOGC") != "" || sample[0].Value.Uint64() != defaultGCPercent {
 		return
@@ -45,7 +47,12 @@ func Pace(ctx context.Context, cached func() int64) {
 	// A periodic check would leave a small heap's percentage in force while the heap grows.
 	collected, recheck := nextCollection(), time.After(recheckDelay)
 	for {
-		set(gcPercent(liveHeap(), cached(), min(ampleHeadroom, usable()/8)))
+		room, headroom := min(ampleHeadroom, usable()/8), int64(ampleHeadroom)
+		if isTight() {
+			room = min(room, usable()/tightHeadroomDivisor)
+			headroom = room
+		}
+		set(gcPercent(liveHeap(), cached(), room, headroom))
 		select {
 		case <-ctx.Done():
 			return
@@ -65,13 +72,13 @@ func nextCollection() <-chan struct{} {
 }
 
 // gcPercent changes in steps, so that a steady heap has a steady setting. room is the size
-// to which a small heap may grow.
-func gcPercent(live, cached, room int64) int {
+// to which a small heap may grow, and headroom is the garbage that a larger one may have in any case.
+func gcPercent(live, cached, room, headroom int64) int {
 	live = max(live, smallestHeapGoal)
 	if multiple := room/live - 1; multiple > 1 {
 		return int(multiple * 100)
 	}
 	cached = min(cached, live) // it is more recent
 	least := (cached*cachedGCPercent + (live-cached)*otherGCPercent) / live
-	return int(min(max(ampleHeadroom*100/live, least), defaultGCPercent) / 5 * 5)
+	return int(min(max(headroom*100/live, least), defaultGCPercent) / 5 * 5)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/internal/buffers"
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 )
 
@@ -14,6 +15,7 @@ import (
 type Resources struct {
 	Buffers *buffers.Budget
 	CPU     *sched.Scheduler
+	Loaders *loadmem.Budget
 }
 
 // Shares are the access of one namespace to the Resources. The zero value limits nothing.

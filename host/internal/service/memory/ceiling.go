@@ -1,0 +1,78 @@
+package memory
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/loadmem"
+	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/units"
+)
+
+// TrialAllowance is what trials may take from the memory that cached values always leave. It covers a small
+// loader with the default max-memory.
+const TrialAllowance = 96 << 20
+
+// unmeasuredBytes is added to a loan, for what workers allocate between two measurements on a busy machine.
+const unmeasuredBytes = 32 << 20
+
+// LimitLoaders keeps the ceiling of b at what cached values and the other budgets leave. It must precede the
+// first use of l by another goroutine.
+func (l *Local) LimitLoaders(b *loadmem.Budget) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.loaderMemory = b
+	l.apply()
+}
+
+// LoadersNeedMemory reports whether the loaders hold a large part of their budget.
+func (l *Local) LoadersNeedMemory() bool { return l.loaderMemory.IsTight() }
+
+// ceiling returns the loaders' ceiling beside a budget for cached values.
+func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
+	budget := cmp.Or(s.LoaderBytes, LoaderBudget())
+	overloaded := &cache.OverloadedError{Limit: "limits.max-loader-memory", Value: units.SizeText(wholeMebibytes(budget))}
+	values := s.localLimit(true)
+	others := values + values*cachedGCPercent/100 + s.BufferBytes + 2*s.EmbeddedBytes + serviceBytes
+	affordable := usable()/100*maxPercent - others
+	bytes := max(affordable, loadmem.CeilingFor(budget))
+	unbacked := min(bytes-affordable, bytes/5)
+	// A loader that runs alone also gets the budget for large answers, and all but an eighth of that for cached values.
+	lendable := values/8*7 + s.BufferBytes
+	if knownContainerLimit().IsOwn { // GOMEMLIMIT then stands for no hidden limit
+		lendable += available() - usable()
+	}
+	if lent := localBytes - values; lent > 0 { // only trials are running
+		backed := bytes - unbacked
+		bytes, unbacked = max(backed-lent, min(backed, TrialAllowance)), 0
+		lendable += backed - bytes
+	}
+	return loadmem.Ceiling{
+		Bytes:    bytes,
+		Unbacked: unbacked,
+		Lendable: max(lendable, unbacked),
+		Lend:     l.lend,
+		Err:      fmt.Errorf("%w: %w", loader.ErrHostResources, overloaded),
+		Warn: func(tenant string, held int64) {
+			l.log.Warn("loads wait or fail, because loaders have used up their memory; "+
+				"lower loader.limits.max-memory of the tenant that holds the most, or raise the memory limit or limits.max-loader-memory",
+				"tenant", cmp.Or(nsname.Parse(tenant).Tenant, tenant), "tenantBytes", held, "budgetBytes", budget, "ceilingBytes", bytes)
+		},
+	}
+}
+
+// wholeMebibytes rounds a default budget for a message.
+func wholeMebibytes(bytes int64) int64 { return cmp.Or(bytes>>20<<20, bytes) }
+
+// lend evicts cached values for loaders that need so many bytes of their budget.
+func (l *Local) lend(bytes int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.loan = bytes
+	if bytes > 0 {
+		l.loan += unmeasuredBytes
+	}
+	l.apply()
+}

@@ -1,0 +1,61 @@
+package wasm
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/internal/loadmem"
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/budget"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+var errNoMemory = fmt.Errorf("no memory: %w", loader.ErrHostResources)
+
+func withCeiling(t *testing.T, bytes int64) *budget.Budget {
+	b := budget.New(bytes)
+	t.Cleanup(b.Close)
+	budget.Of(b).SetCeiling(loadmem.Ceiling{Bytes: bytes, Err: errNoMemory, Warn: func(string, int64) {}})
+	return b
+}
+
+func expectEndedForMemory(t *testing.T, l Loader, key string) {
+	t.Helper()
+	if r, err := l.Load(t.Context(), loader.Request{Key: key}); !errors.Is(err, errNoMemory) {
+		t.Errorf("got %q and the error %v", r.Value, err)
+	}
+	if f := l.Figures(); f.Instances != 0 || f.Crashes != 0 || f.Restarts != 0 || f.LimitHits[loader.LimitMemory] != 0 {
+		t.Errorf("the instance is kept or blamed: %+v", f)
+	}
+}
+
+func TestAModuleCannotHandleAGrowthThatTheServiceRefuses(t *testing.T) {
+	grow := slices.Concat(i32Const(DefaultMaxMemory/pageSize/2), []byte{opMemoryGrow, 0, opDrop})
+	module := assembly{memory: pages(1), funcs: []function{{export: "_start", body: grow}}}
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := openHeld(t, Spec{Module: module.bytes(), Budget: withCeiling(t, DefaultMaxMemory/4)})
+		expectEndedForMemory(t, l, "k")
+	})
+}
+
+func TestAResponseCountsTowardTheCeiling(t *testing.T) {
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 4<<20)) }))
+	defer origin.Close()
+	fetcher, err := capability.NewFetcher(capability.FetchConfig{
+		Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = fetcher.Close() }()
+	capabilities := capability.Set{Log: quiet().Log, Fetch: fetcher}
+	l := mustOpen(t, Spec{Module: guestC(t), Timeout: time.Minute, Budget: withCeiling(t, 2<<20), Capabilities: capabilities})
+	expectEndedForMemory(t, l, "follow/"+origin.URL) // which would not read the body
+}

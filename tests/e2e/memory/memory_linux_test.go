@@ -1,0 +1,216 @@
+// Package memory measures the service with all its children while loaders take what memory they can.
+package memory
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
+)
+
+var (
+	allWorkloads = flag.Bool("all-workloads", false, "run every workload under both memory limits")
+	binaryFlag   = flag.String("binary", "", "test this cocache-run instead of building one")
+)
+
+const (
+	small = 512
+	large = 2048
+
+	namespacesPerTenant = 16 // the maximum of the empty plan
+	attackTime          = 4 * time.Second
+	endless             = "0-0"
+)
+
+// workload is what greedy tenants do in all their namespaces.
+type workload struct {
+	name    string
+	code    string // a key of service.files
+	key     string // see testdata/module.c
+	tenants int
+	deploys bool
+	limits  []int64 // under which it runs without -all-workloads
+}
+
+var workloads = []workload{
+	{name: "endless modules", code: "modules", key: endless, tenants: 1},
+	{name: "endless scripts", code: "scripts", key: endless, tenants: 1, limits: []int64{small}},
+	{name: "both and deployments", code: "both", key: endless, tenants: 1, deploys: true},
+	{name: "ten tenants with both and deployments", code: "both", key: endless, tenants: 10, deploys: true, limits: []int64{small, large}},
+	{name: "memory that is held during a wait", code: "both", key: "40-9000", tenants: 1},
+	{name: "ten tenants with endless modules", code: "modules", key: endless, tenants: 10},
+	{name: "ten tenants with endless scripts", code: "scripts", key: endless, tenants: 10},
+	{name: "ten tenants that hold memory", code: "both", key: "40-9000", tenants: 10},
+	{name: "idle instances that have grown", code: "modules", key: "60-0", tenants: 1},
+	{name: "large initial memories", code: "large", key: "60-500", tenants: 1},
+	{name: "buffers that are allocated in one step", code: "scripts", key: "step-56-500", tenants: 1},
+	{name: "buffers far above max-memory", code: "scripts", key: "step-1500-500", tenants: 1},
+	{name: "Extism plug-ins", code: "extism", key: endless, tenants: 1},
+}
+
+func (s *service) files(name string) []string {
+	files := map[string][]string{
+		"modules": {s.module}, "scripts": {s.script}, "both": {s.module, s.script}, "large": {s.largeModule}, "extism": {s.extism},
+	}[name]
+	return slices.Repeat(files, namespacesPerTenant/len(files))
+}
+
+func TestLoadersStayWithinTheMemoryLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the service, and fills its memory")
+	}
+	binary, loaders := *binaryFlag, buildCode(t)
+	if binary == "" {
+		binary = servicetest.Build(t)
+	}
+	for _, c := range []container{{limit: small, values: 128, answers: 32}, {limit: large, values: 682, answers: 128}} {
+		t.Run(fmt.Sprint(c.limit, "MiB"), func(t *testing.T) {
+			t.Parallel()
+			s := startService(t, binary, c, loaders)
+			s.run(t, "twelve correct modules", func(t *testing.T) { s.readAtOnce(t, "module", "48-0") })
+			s.run(t, "twelve correct scripts", func(t *testing.T) {
+				prereq.OptIn(t, *allWorkloads, "-all-workloads")
+				s.readAtOnce(t, "script", "32-0")
+			})
+			s.run(t, "the operator is told", s.testDiagnosis)
+			s.run(t, "a large loader alone", s.testLargeLoaders)
+			for _, w := range workloads {
+				s.run(t, w.name, func(t *testing.T) {
+					prereq.OptIn(t, *allWorkloads || slices.Contains(w.limits, c.limit), "-all-workloads")
+					s.attack(t, w)
+				})
+			}
+		})
+	}
+}
+
+// run runs a test during which the peak must stay below 90 % of the limit.
+func (s *service) run(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		before := s.memory()
+		s.peak.Store(before)
+		test(t)
+		peak := s.peak.Load()
+		t.Logf("from %d MiB to a peak of %d MiB, or %d %%", before/mebibyte, peak/mebibyte, peak*100/mebibyte/s.limit)
+		if peak >= s.limit*mebibyte*9/10 {
+			t.Error("that is not below 90 %")
+		}
+	})
+}
+
+// readAtOnce reads one key of each of the configuration's namespaces with a prefix. Each is a tenant of its own.
+func (s *service) readAtOnce(t *testing.T, prefix, key string) {
+	s.fill(t)
+	var readers sync.WaitGroup
+	for i := range correctLoaders {
+		readers.Go(func() { s.expectDone(t, "operator", fmt.Sprint(prefix, i), s.newKey(key)) })
+	}
+	readers.Wait()
+}
+
+func (s *service) expectDone(t *testing.T, token, namespace, key string) {
+	if status, body := s.read(t.Context(), token, namespace, key); status != http.StatusOK || body != "done" {
+		t.Errorf("%s of %s gets %d %s", key, namespace, status, body)
+	}
+}
+
+// attack runs a workload beside a quiet tenant.
+func (s *service) attack(t *testing.T, w workload) {
+	quiet := s.tenant(t, "quiet", []string{s.module, s.script})
+	readQuietly := func() {
+		for _, namespace := range []string{"n0", "n1"} {
+			s.expectDone(t, quiet.token, namespace, "1-0-hit")
+			s.expectDone(t, quiet.token, namespace, s.newKey("1-0"))
+		}
+	}
+	readQuietly()
+	greedy := make([]tenant, w.tenants)
+	for i := range greedy {
+		greedy[i] = s.tenant(t, fmt.Sprint(w.code, i), s.files(w.code))
+	}
+	s.fill(t)
+	before := s.memory()
+
+	ctx, stop := context.WithCancel(t.Context())
+	var clients sync.WaitGroup
+	for _, tn := range greedy {
+		for i := range namespacesPerTenant * max(8/w.tenants, 2) {
+			clients.Go(func() { s.readGreedily(ctx, t, tn, fmt.Sprint("n", i%namespacesPerTenant), w.key) })
+		}
+		if w.deploys {
+			clients.Go(func() {
+				for i := 0; wait.Sleep(ctx, 200*time.Millisecond); i++ {
+					tn.deploy(t, i%namespacesPerTenant, []string{"", "?try=" + endless + "-0"}[i/2%2]) // it may fail
+				}
+			})
+		}
+	}
+	rounds, began := 0, time.Now()
+	for ; !t.Failed() && (time.Since(began) < attackTime || rounds < 3); rounds++ {
+		readQuietly()
+		wait.Sleep(ctx, 50*time.Millisecond)
+	}
+	t.Logf("the quiet tenant has read %d times in %v", 4*rounds, time.Since(began).Round(time.Millisecond))
+	stop()
+	clients.Wait()
+
+	if w.key == endless { // other instances stay, within the budget
+		const garbage = 96 * mebibyte // of the service, and the workers that have become idle
+		servicetest.Eventually(t, "the memory has returned", func() bool { return s.memory() < before+garbage })
+	}
+	servicetest.Eventually(t, "the loads have ended", func() bool { return s.Metric(t, "cocache_loads_in_flight") == 0 })
+}
+
+// readGreedily reads new keys until ctx ends. A module that is refused memory would answer "refused".
+func (s *service) readGreedily(ctx context.Context, t *testing.T, tn tenant, namespace, key string) {
+	for wait.Sleep(ctx, 100*time.Millisecond) {
+		if status, body := s.read(ctx, tn.token, namespace, s.newKey(key)); status == http.StatusOK && body != "done" {
+			t.Errorf("%s of %s has the value %q", key, namespace, body)
+		}
+	}
+}
+
+// testDiagnosis has a loader ask for more than the service could ever give it.
+func (s *service) testDiagnosis(t *testing.T) {
+	prereq.OptIn(t, *allWorkloads || s.limit == small, "-all-workloads")
+	s.fill(t)
+	const rejections = `cocache_loads_total{outcome="rejected"}`
+	before := s.Metric(t, rejections)
+	for range 3 {
+		status, body := s.read(t.Context(), "operator", "large-module", s.newKey("3000-0"))
+		if status != http.StatusServiceUnavailable || !strings.Contains(body, `"overloaded"`) || !strings.Contains(body, "limits.max-loader-memory") {
+			t.Fatalf("got %d %s", status, body)
+		}
+	}
+	if rejected := s.Metric(t, rejections) - before; rejected != 3 {
+		t.Errorf("%v loads count as rejected, want 3", rejected)
+	}
+	servicetest.Eventually(t, "diagnose names the holder", func() bool {
+		return strings.Contains(s.Run(t, "diagnose", "large-module"), "The loaders of large-module ask for more than their share")
+	})
+	if !slices.ContainsFunc(strings.Split(s.Process().Log(), "\n"), func(line string) bool {
+		return strings.Contains(line, "limits.max-loader-memory") && strings.Contains(line, "tenantBytes")
+	}) {
+		t.Error("the log names no tenant")
+	}
+}
+
+func (s *service) testLargeLoaders(t *testing.T) {
+	prereq.OptIn(t, *allWorkloads, "-all-workloads")
+	s.fill(t)
+	half := fmt.Sprint(s.limit/2, "-0")
+	s.expectDone(t, "operator", "large-module", s.newKey(half))
+	s.expectDone(t, "operator", "large-script", s.newKey(half))
+	if status, body := s.read(t.Context(), "operator", "large-script", s.newKey(endless)); status != http.StatusServiceUnavailable {
+		t.Errorf("an endless script gets %d %s", status, body)
+	}
+}
