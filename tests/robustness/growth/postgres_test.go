@@ -51,7 +51,7 @@ func TestRows(t *testing.T) {
 	var inputs []input
 	for _, st := range rowStatements {
 		inputs = append(inputs, input{"js:" + st.name, st.limit, func(_ *testing.T, s *service, size int) (int, error) {
-			return connections * size, from.run(s, load{code: script, text: st.text(size)})
+			return connections * size, from.run(s, load{code: script, text: st.text(size), fails: size > 0})
 		}}, input{"sql:" + st.name, st.limit, func(_ *testing.T, s *service, size int) (int, error) {
 			query := strings.ReplaceAll(st.sql, ":size", "$1::int")
 			if err := s.define(fmt.Sprintf(`namespaces: { rows: { loader: { sql: { database: main, result: list, query: %q } } } }`, query)); err != nil {
