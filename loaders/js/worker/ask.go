@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"log/slog"
-	"runtime"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/loaders/capability"
@@ -24,7 +23,6 @@ type remoteHost struct {
 // Fetch is that of guest.Host: the host does it.
 func (h *remoteHost) Fetch(ctx context.Context, r capability.FetchRequest) (capability.FetchResponse, error) {
 	reply, err := h.ask(ctx, func(id uint64) wire.Message { return &wire.Fetch{CallID: h.call, ID: id, FetchRequest: r} })
-	runtime.KeepAlive(r.Body) // the host has held a copy until now, which thus counts against max-memory
 	if err != nil {
 		return capability.FetchResponse{}, err
 	}
