@@ -24,6 +24,8 @@ const (
 	patience = time.Second
 	// loanStep is the unit of borrowing, which may evict cached values each time.
 	loanStep = 16 << 20
+	// Unmeasured allows for what processes allocate between two measurements on a busy machine.
+	Unmeasured = 32 << 20
 	// calmTime is how long a loan, and the collector's faster pace, outlast their cause.
 	calmTime = 10 * time.Second
 	// refusalInterval is how often the late loads of waiting loaders are refused.
@@ -91,7 +93,7 @@ type round struct {
 
 // decide serves the waiters. It requires mu, and returns what the caller must do, in order, after unlocking.
 func (b *Budget) decide() []func() {
-	isShort := len(b.waiters) > 0 || b.ceiling.Bytes > 0 && b.used() > b.threshold()
+	isShort := len(b.waiters) > 0 || b.ceiling.Bytes > 0 && b.used()+Unmeasured > b.threshold()
 	r := &round{Budget: b}
 	if isShort {
 		r.expire()
@@ -197,11 +199,14 @@ func (r *round) appoint() {
 // borrow asks for the reserve if busy holders need it. It adds what the largest holder needs beyond the threshold, so
 // that the others keep the reserve.
 func (r *round) borrow() {
-	var largest, needed int64
+	var largest, unmeasured, needed int64
 	for h := range r.holders {
 		largest = max(largest, h.size.total())
+		if h.options.Measure != nil && h.isBusy() {
+			unmeasured = min(Unmeasured, r.threshold()/4)
+		}
 	}
-	busy := r.used() - r.freeing
+	busy := r.used() - r.freeing + unmeasured
 	for _, w := range r.waiters {
 		busy += w.size.total()
 		if w.holder == r.leader.holder {
@@ -225,7 +230,9 @@ func (r *round) serve() (shortfall int64) {
 	ownedWith := func(w *waiter) int64 { return r.owned[w.holder.owner()] + w.size.total() }
 	slices.SortStableFunc(r.waiters, func(x, y *waiter) int { return cmp.Compare(ownedWith(x), ownedWith(y)) })
 	ceiling := r.hardLimit()
-	shortfall = r.used() - ceiling
+	// Waiters can wait for a loan. Memory that is in use already may anticipate only a third of it.
+	pending := max(r.needed-r.borrowed, 0)
+	shortfall = r.used() - ceiling - pending/3
 	isOvertaking := false // an earlier waiter has got nothing
 	for _, w := range r.waiters {
 		h := w.holder
@@ -237,10 +244,10 @@ func (r *round) serve() (shortfall int64) {
 		switch isWithinShare := ownedWith(w) <= r.share; {
 		case isWithinShare && waited >= patience:
 			limit = ceiling
-			shortfall = max(shortfall, r.usedWith(w.size)-ceiling)
+			shortfall = max(shortfall, r.usedWith(w.size)-ceiling-pending)
 		case h == r.leader.holder:
 			limit = ceiling
-			shortfall = max(shortfall, r.usedWith(w.size)-ceiling-r.running)
+			shortfall = max(shortfall, r.usedWith(w.size)-ceiling-pending-r.running)
 		case isWithinShare:
 			limit = min(r.threshold()+(r.ceiling.Bytes-r.threshold())/5+r.leaderGrowth(), ceiling)
 		case !isOvertaking:
@@ -274,7 +281,7 @@ func (r *round) grant(w *waiter) {
 
 // makeRoom ends holders until a shortfall is covered. Of a tenant's holders, the leader goes last.
 func (r *round) makeRoom(shortfall int64) {
-	shortfall -= r.freeing + r.brief + max(r.needed-r.borrowed, 0)
+	shortfall -= r.freeing + r.brief
 	rank := func(h *Holder) int64 {
 		if h == r.leader.holder {
 			return 0

@@ -84,8 +84,8 @@ func startService(t *testing.T, binary string, c container, loaders code) *servi
 	t.Helper()
 	config := fmt.Sprintf(serviceConfig, redistest.Start(t).Addr, c.values, c.answers)
 	add := func(name, engine, file string, maxMemory int64) {
-		config += fmt.Sprintf("  %s: { ttl: 1h, lease-ttl: 30s, codec: string, loads: { queue-wait: 20s }, loader: { %s: { file: %q }, "+
-			"limits: { timeout: 20s, max-memory: %dMiB } } }\n", name, engine, file, maxMemory)
+		config += fmt.Sprintf("  %s: { ttl: 1h, lease-ttl: 30s, codec: string, local: { max-age: 1h }, loads: { queue-wait: 20s }, "+
+			"loader: { %s: { file: %q }, limits: { timeout: 20s, max-memory: %dMiB } } }\n", name, engine, file, maxMemory)
 	}
 	add("filler", "wasm", loaders.module, 64)
 	add("large-module", "wasm", loaders.module, 4000)

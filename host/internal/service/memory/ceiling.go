@@ -15,9 +15,6 @@ import (
 // loader with the default max-memory.
 const TrialAllowance = 96 << 20
 
-// unmeasuredBytes is added to a loan, for what workers allocate between two measurements on a busy machine.
-const unmeasuredBytes = 32 << 20
-
 // LimitLoaders keeps the ceiling of b at what cached values and the other budgets leave. It must precede the
 // first use of l by another goroutine.
 func (l *Local) LimitLoaders(b *loadmem.Budget) {
@@ -72,7 +69,7 @@ func (l *Local) lend(bytes int64) {
 	defer l.mu.Unlock()
 	l.loan = bytes
 	if bytes > 0 {
-		l.loan += unmeasuredBytes
+		l.loan += loadmem.Unmeasured
 	}
 	l.apply()
 }
