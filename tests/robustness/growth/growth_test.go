@@ -93,7 +93,7 @@ func (f family) reasons(t *testing.T) map[string]string {
 }
 
 // grow sends the example, and then each of the sizes. It returns the first excess.
-// A refusal does not end it, because the service may parse a larger input before it refuses that too.
+// The service may parse an input before it refuses it, so only a cheap refusal of several megabytes ends it early.
 func (in input) grow(t *testing.T, s *service, isException bool) error {
 	s.prepare()
 	if _, refusal := in.send(t, s, 0); refusal != nil {
@@ -113,6 +113,8 @@ func (in input) grow(t *testing.T, s *service, isException bool) error {
 			return fmt.Errorf("%d bytes take %d MiB, want at most %d MiB", sent, used.memory/mib, allowed/mib)
 		case previous > 0 && used.cpu > max(cpuFloor, cpuFactor*previous):
 			return fmt.Errorf("%d bytes take %s of CPU time, but a tenth of them %s", sent, used.cpu, previous)
+		case refusal != nil && sent > 4*mib && used.memory < memoryFactor*sent:
+			return nil
 		}
 		previous = used.cpu
 	}

@@ -5,7 +5,9 @@ package growth_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +18,7 @@ import (
 const (
 	// The process is killed when one measurement reaches a cap.
 	memoryCap = 2048 * mib
-	cpuCap    = 30 * time.Second
+	cpuCap    = 20 * time.Second
 
 	pollInterval = 5 * time.Millisecond
 )
@@ -61,23 +63,30 @@ func (s *service) resetUsage() {
 // watch returns when sent is closed and the process is quiet, or when it has killed the process at a cap.
 func (s *service) watch(sent <-chan struct{}) error {
 	first := s.cpuTime()
-	for last := first; ; {
+	for {
 		time.Sleep(pollInterval)
 		resident, _ := s.status("VmRSS")
-		now := s.cpuTime()
-		if resident > memoryCap || now-first > cpuCap {
+		if used := s.cpuTime() - first; resident > memoryCap || used > cpuCap {
 			s.Kill()
-			return fmt.Errorf("the service was killed at %d MiB and %s of CPU time", resident/mib, now-first)
+			return fmt.Errorf("the service was killed at %d MiB and %s of CPU time", resident/mib, used)
 		}
 		select {
 		case <-sent:
-			if now-last < pollInterval/10 {
+			if !s.isBusy() {
 				return nil
 			}
 		default:
 		}
-		last = now
 	}
+}
+
+// isBusy reports whether a thread of the process runs or waits for a core.
+func (s *service) isBusy() bool {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", s.PID())) // the pattern is valid
+	return slices.ContainsFunc(threads, func(path string) bool {
+		stat, _ := os.ReadFile(path) // the thread may have ended
+		return strings.Contains(string(stat), ") R ")
+	})
 }
 
 // capMemory protects the machine from an allocation that is faster than [service.watch].

@@ -24,6 +24,7 @@ var (
 const (
 	operatorToken = "the-token-of-the-operator"
 	tenantPath    = "/admin/v1/tenants/shop"
+	manyScans     = "limits: { max-scans-per-minute: 1000000 }"
 
 	// The plan has the default limits, except for those on rates.
 	configTemplate = `version: 1
@@ -39,13 +40,15 @@ tenants: { plans: { basic: { limits: { changes-per-minute: 1000000, admin-reques
 // service is an instance with its own Redis and the tenant shop. Its process is replaced when it has grown or ended.
 type service struct {
 	*servicetest.Process
-	token string // the tenant's, with every scope
+	token   string            // the tenant's, with every scope
+	secrets map[string]string // the tenant gets them with each new process
 
 	t              *testing.T // the family's
 	binary, config string
 	redis          *redistest.Server
 	transport      http.Transport
-	definition     string        // the tenant's current one
+	definition     string // the tenant's current one
+	names          int
 	idle           int           // resident bytes before the process's first measurement
 	startCPU       time.Duration // of the current measurement
 }
@@ -77,7 +80,9 @@ func (withoutLogs) Logf(string, ...any) {}
 // prepare starts a process with an empty Redis, unless the current one is still near its idle size.
 func (s *service) prepare() {
 	if s.Process != nil {
-		if resident, isRunning := s.status("VmRSS"); isRunning && resident < s.idle+baseMemory/2 {
+		resident, isRunning := s.status("VmRSS")
+		hasGrown := s.idle > 0 && resident > s.idle+baseMemory/2
+		if isRunning && !hasGrown {
 			return
 		}
 		s.stop()
@@ -99,6 +104,11 @@ func (s *service) prepare() {
 		s.t.Fatal(err)
 	}
 	s.token = servicetest.Decode[struct{ Token string }](s.t, issued.Body).Token
+	for name, value := range s.secrets {
+		if _, err := s.operate("PUT "+tenantPath+"/secrets/"+name, encode(map[string]string{"value": value})); err != nil {
+			s.t.Fatal(err)
+		}
+	}
 }
 
 func (s *service) stop() {
@@ -124,6 +134,12 @@ func (s *service) define(definition string) error {
 		s.definition = definition
 	}
 	return err
+}
+
+// newName returns a name that no earlier input has used.
+func (s *service) newName() string {
+	s.names++
+	return fmt.Sprint("n", s.names)
 }
 
 // do sends a request of the tenant. A status from 400 on is an error. The request selects the listener:
@@ -153,3 +169,5 @@ func (s *service) do(request, body string, headers ...string) (servicetest.Respo
 func (s *service) operate(request, body string, headers ...string) (servicetest.Response, error) {
 	return s.do(request, body, append([]string{"Authorization: Bearer " + operatorToken}, headers...)...)
 }
+
+func errorOf(_ servicetest.Response, err error) error { return err }

@@ -5,6 +5,7 @@ package growth_test
 import (
 	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,7 +44,7 @@ func nesting(name, opening, inner, closing string, bytesPerLevel int) growth {
 	return growth{name, func(size int) string {
 		depth, core := size/bytesPerLevel, inner
 		if rest := size - depth*len(opening+closing); rest > bytesPerLevel {
-			core = `"` + fill("a", rest) + `"`
+			core = `"` + fill("c", rest) + `"`
 		}
 		return strings.Repeat(opening, depth) + core + strings.Repeat(closing, depth)
 	}}
@@ -84,8 +85,15 @@ func nodeGrowths(node any) []growth {
 	return nil
 }
 
+// lastSegment matches the last part of a path or list, with its delimiter, and splits it after its first word.
+var lastSegment = regexp.MustCompile(`([,;/&] ?"?[\w-]*)([^,;/&]*)$`)
+
+// stringGrowths only append to a text, so an address keeps its host. A port of five digits stays or becomes invalid.
 func stringGrowths(text string) []growth {
 	growths := []growth{insertion(":longer", text, "a", "")}
+	if segment := lastSegment.FindStringSubmatch(text); segment != nil {
+		return append(growths, insertion(":repeated", text, segment[0], ""), insertion(":distinct", text, segment[1]+serial+segment[2], ""))
+	}
 	if len(text) > 1 {
 		growths = append(growths, insertion(":repeated", text, text, ""))
 	}
@@ -100,7 +108,7 @@ func listGrowths(list []any) (growths []growth) {
 	growths = append(growths, insertion(":repeated", "[", encode(list[0])+",", items))
 	switch first := list[0].(type) {
 	case string:
-		growths = append(growths, insertion(":distinct", "[", encode(first+serial)+",", items))
+		growths = append(growths, insertion(":distinct", "[", encode(first+serial)+",", items), insertion(":short-items", "[", "0,", items))
 	case map[string]any:
 		growths = append(growths, insertion(":empty-items", "[", "{},", items))
 		for _, name := range slices.Sorted(maps.Keys(first)) {
