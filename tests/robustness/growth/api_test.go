@@ -230,7 +230,7 @@ func (o operation) send(s *service, namespace string, c call) error {
 	if err := s.define(o.definition); err != nil {
 		return err
 	}
-	if strings.HasSuffix(o.path, "/rollback") {
+	if strings.HasSuffix(o.path, "/rollback") || strings.HasSuffix(o.path, "/code") { // they need a deployment
 		if _, err := s.do("POST "+namespace+"/deployments", script+" ", "Content-Type: text/javascript"); err != nil {
 			return err
 		}

@@ -74,7 +74,7 @@ func TestRedisCommands(t *testing.T) {
 
 func commandNames(t *testing.T, s *service) (names []string) {
 	s.prepare()
-	client := redis.NewClient(&redis.Options{Addr: s.RESP, Password: s.token, ReadTimeout: time.Minute})
+	client := redis.NewClient(&redis.Options{Addr: s.RESP, Password: s.token, ReadTimeout: requestTimeout})
 	defer func() { _ = client.Close() }()
 	commands, err := client.Command(t.Context()).Result()
 	if err != nil || len(commands) == 0 {
@@ -136,7 +136,7 @@ func sendCommands(t *testing.T, s *service, commands string) error {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // it is open
+	_ = conn.SetDeadline(time.Now().Add(requestTimeout)) // it is open
 	go func() {
 		start := array("auth", s.token) + array("set", "store:a", "1") + array("sadd", "sets:a", "a")
 		_, _ = io.Copy(conn, io.MultiReader(strings.NewReader(start), strings.NewReader(commands), strings.NewReader(array("quit"))))

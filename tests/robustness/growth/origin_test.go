@@ -45,9 +45,9 @@ func (o *origin) answer(body string, headers ...string) {
 	o.response.Store(&response{header, body})
 }
 
-// grant is the field of a plan that allows only this origin.
+// grant returns the fields of a plan that allows only this origin, and gives loaders time on a busy machine.
 func (o *origin) grant() string {
-	return `allow: { http: ["` + o.URL + `"], networks: [127.0.0.1/32], hosts: [shop.test], purge: true }`
+	return `allow: { http: ["` + o.URL + `"], networks: [127.0.0.1/32], hosts: [shop.test], purge: true }, defaults: { loader: { limits: { timeout: 10s } } }`
 }
 
 // expand replaces $origin.

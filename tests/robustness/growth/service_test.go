@@ -26,6 +26,9 @@ const (
 	tenantPath    = "/admin/v1/tenants/shop"
 	manyScans     = "limits: { max-scans-per-minute: 1000000 }"
 
+	// requestTimeout is far above cpuCap, so that a busy machine does not end a costly request before the cap does.
+	requestTimeout = 15 * time.Minute
+
 	// The plan has the default limits, except for those on rates.
 	configTemplate = `version: 1
 listen: { http: { address: "${HTTP}" }, resp: { address: "${RESP}" }, admin: { address: "${ADMIN}" }, proxy: { address: "${PROXY}" } }
@@ -46,7 +49,7 @@ type service struct {
 	t              *testing.T // the family's
 	binary, config string
 	redis          *redistest.Server
-	transport      http.Transport
+	client         http.Client
 	definition     string // the tenant's current one
 	names          int
 	idle           int           // resident bytes before the process's first measurement
@@ -56,7 +59,7 @@ type service struct {
 // newService takes further fields of the tenant's plan, such as "allow: {…}", and further sections of the configuration.
 func newService(t *testing.T, plan, sections string) *service {
 	s := &service{t: t, binary: *binaryPath, redis: redistest.Start(t)}
-	s.transport.DisableCompression = true
+	s.client = http.Client{Transport: &http.Transport{DisableCompression: true}, Timeout: requestTimeout}
 	switch {
 	case *release != "":
 		s.binary = released.Version(*release).Binary(t)
@@ -158,7 +161,7 @@ func (s *service) do(request, body string, headers ...string) (servicetest.Respo
 	case !strings.HasPrefix(path, "/"):
 		request = servicetest.InNamespace(request)
 	}
-	response, err := servicetest.TryOn(&s.transport, address, request, body, append(authorization, headers...)...)
+	response, err := servicetest.TryWith(&s.client, address, request, body, append(authorization, headers...)...)
 	if err == nil && response.Status >= http.StatusBadRequest {
 		err = fmt.Errorf("%.60s: %d %.600s", request, response.Status, strings.TrimSpace(response.Body))
 	}

@@ -69,7 +69,7 @@ routes: [{ host: shop.test, path: "/{key}", namespace: $codec, key: "{key}" }]
 namespaces:
   json: &loaded
     compress: { kind: zstd }
-    loader: { deployable: true, js: { inline: '` + fetcher + `' }, allow: { http: $origin }, limits: { timeout: 10s } }
+    loader: { deployable: true, js: { inline: '` + fetcher + `' }, allow: { http: $origin } }
   msgpack: { <<: *loaded, codec: msgpack }
   right: { loader: { js: { inline: "export const load = () => 1" } } }
   joined: { type: join, left: json, right: right, on: { pointer: /a/0/b } }`

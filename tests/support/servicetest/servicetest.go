@@ -208,6 +208,11 @@ func Try(address, request, body string, headers ...string) (Response, error) {
 
 // TryOn is [Try] on the persistent connections of a transport. With nil, the connection is closed.
 func TryOn(transport http.RoundTripper, address, request, body string, headers ...string) (Response, error) {
+	return TryWith(&http.Client{Transport: transport, Timeout: timeout}, address, request, body, headers...)
+}
+
+// TryWith is [TryOn] with the transport and the timeout of a client.
+func TryWith(client *http.Client, address, request, body string, headers ...string) (Response, error) {
 	method, path, _ := strings.Cut(request, " ")
 	req, err := http.NewRequest(method, "http://"+address+path, strings.NewReader(body))
 	if err != nil {
@@ -221,8 +226,8 @@ func TryOn(transport http.RoundTripper, address, request, body string, headers .
 			req.Header.Set(name, value)
 		}
 	}
-	req.Host, req.Close = req.Header.Get("Host"), transport == nil
-	response, err := (&http.Client{Transport: transport, Timeout: timeout}).Do(req)
+	req.Host, req.Close = req.Header.Get("Host"), client.Transport == nil
+	response, err := client.Do(req)
 	if err != nil {
 		return Response{}, err
 	}
