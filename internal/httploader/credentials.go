@@ -27,7 +27,7 @@ var (
 
 // isCredential reports whether a request header identifies a user.
 func (r *Request) isCredential(name string) bool {
-	return isCommonCredential(name) || slices.ContainsFunc(r.route.CredentialHeaders, func(listed string) bool { return sameHeader(listed, name) })
+	return isCommonCredential(name) || r.route.credentialHeaders[hyphenated(name)]
 }
 
 func isCommonCredential(name string) bool {

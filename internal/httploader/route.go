@@ -103,6 +103,8 @@ type Route struct {
 	// rules identifies the options that decide what an entry means. Entries record it, and serve only
 	// routes with the same, so a changed rule takes effect at once. It is empty without such options.
 	rules string
+	// credentialHeaders has the hyphenated names of Options.CredentialHeaders, whose number has no limit.
+	credentialHeaders map[string]bool
 }
 
 // Tagger expands Options.Tags.
@@ -115,7 +117,10 @@ type Tagger interface {
 
 // NewRoute prepares a route. tagger may be nil if it has no tags.
 func NewRoute(o Options, tagger Tagger) *Route {
-	r, tagSources := &Route{Options: o, tagger: tagger}, ""
+	r, tagSources := &Route{Options: o, tagger: tagger, credentialHeaders: map[string]bool{}}, ""
+	for _, name := range o.CredentialHeaders {
+		r.credentialHeaders[hyphenated(name)] = true
+	}
 	if len(o.Tags) > 0 {
 		tagSources = tagger.Sources()
 	}
