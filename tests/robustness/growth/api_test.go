@@ -85,7 +85,8 @@ func TestAPIs(t *testing.T) {
 			}
 		}
 	}
-	family{inputs, 60, map[string]string{"/application_yaml|_admin_.*/application_json.*:nested$": yamlTokens}}.run(t, s)
+	exceptions := map[string]string{"/application_yaml|_admin_.*/application_json.*:nested$": yamlTokens}
+	family{inputs: inputs, sample: 60, exceptions: exceptions}.run(t, s)
 }
 
 // call is the parts of a request that differ from the operation's example.

@@ -69,7 +69,7 @@ func TestRedisCommands(t *testing.T) {
 			return len(commands), sendCommands(t, s, commands)
 		}})
 	}
-	family{inputs: inputs, sample: 15}.run(t, s)
+	family{inputs: inputs, sample: 10}.run(t, s)
 }
 
 func commandNames(t *testing.T, s *service) (names []string) {

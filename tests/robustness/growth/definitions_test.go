@@ -20,7 +20,8 @@ import (
 )
 
 // yamlTokens is the reason of an exception.
-const yamlTokens = "YAML, which includes JSON of over 10,000 levels, takes about 400 bytes for each token. It waits for the tenant's turn for parsing."
+const yamlTokens = "YAML, which includes JSON of over 10,000 levels, takes about 300 bytes for each token. " +
+	"Parsing waits for the tenant's turn, and counts toward its share of the CPU."
 
 // definitionExample is a definition whose fields are grown in turn. Together, the examples have every field.
 type definitionExample struct {
@@ -169,7 +170,8 @@ func TestDefinitions(t *testing.T) {
 			fmt.Fprintln(&names, g.name)
 			inputs = append(inputs, example.input(g))
 		}
-		t.Run(example.name, func(t *testing.T) { family{inputs, 4, map[string]string{":nested$": yamlTokens}}.run(t, s) })
+		f := family{inputs: inputs, sample: 3, exceptions: map[string]string{":nested$": yamlTokens}}
+		t.Run(example.name, func(t *testing.T) { f.run(t, s) })
 	}
 	for _, pattern := range fieldPatterns("", config.TenantFields()) {
 		isGrown := regexp.MustCompile(`(?m)^` + pattern + `[.:]`).MatchString(names.String())

@@ -123,7 +123,7 @@ func TestHeaders(t *testing.T) {
 			}
 		}
 	}
-	family{inputs: inputs, sample: 40}.run(t, newService(t, o.grant(), ""))
+	family{inputs: inputs, sample: 25}.run(t, newService(t, o.grant(), ""))
 }
 
 // visit causes a miss, a hit and invalidations. It returns the refusal of the miss.

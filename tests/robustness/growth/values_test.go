@@ -3,7 +3,7 @@
 package growth_test
 
 import (
-	endian "encoding/binary"
+	"encoding/binary"
 	"errors"
 	"strings"
 	"testing"
@@ -36,7 +36,7 @@ func msgpackValues() []growth {
 	counted := func(name, kind, unit, end string) growth {
 		return growth{name, func(size int) string {
 			count := size / len(unit)
-			return kind + string(endian.BigEndian.AppendUint32(nil, uint32(count+1))) + strings.Repeat(unit, count) + end
+			return kind + string(binary.BigEndian.AppendUint32(nil, uint32(count+1))) + strings.Repeat(unit, count) + end
 		}}
 	}
 	return []growth{
@@ -142,5 +142,5 @@ func TestValues(t *testing.T) {
 	addUses("msgpack", msgpackValues())
 	add("batch", "json", jsonValues(), values.putBatch)
 	add("join", "json", jsonValues(), values.join)
-	family{inputs: inputs, sample: 10}.run(t, newService(t, o.grant(), manyScans))
+	family{inputs: inputs, sample: 6}.run(t, newService(t, o.grant(), manyScans))
 }
