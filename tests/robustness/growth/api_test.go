@@ -52,9 +52,9 @@ var apiExamples = map[string]string{
 // companions are the parameters without which another is refused.
 var companions = map[string]string{"rate": "sample", "same": "sample", "Cocache-Write-Id": "If-Match"}
 
-// withoutValidExample matches the inputs whose example needs what the test lacks: a set's cursor, another region,
-// a namespace of the file, or an export. They are grown all the same.
-var withoutValidExample = regexp.MustCompile(`_sets.*/cursor|_region_|_adopt/|{namespace}_(inherit|purge)/|:import/`)
+// withoutValidExample matches the inputs whose example needs what the test lacks: a set's cursor, a deployment's
+// number, another region, a namespace of the file, or an export. They are grown all the same.
+var withoutValidExample = regexp.MustCompile(`_sets.*/cursor|_code/version|_region_|_adopt/|{namespace}_(inherit|purge)/|:import/`)
 
 // operation is one of an OpenAPI description.
 type operation struct {
@@ -244,7 +244,7 @@ func (o operation) send(s *service, namespace string, c call) error {
 			value = o.parameterExample(p)
 		}
 		isCompanion := c.parameter != nil && companions[c.parameter.Name] == p.Name
-		isRequired := p.Required || p.Name == "version" // a rollback's default is not always available
+		isRequired := p.Required || p.Name == "version" && o.method == http.MethodPost // a rollback's default is not always available
 		if p != c.parameter && !isRequired && !isCompanion {
 			continue
 		}
@@ -266,7 +266,8 @@ func (o operation) send(s *service, namespace string, c call) error {
 		send = s.operate
 	}
 	response, err := send(o.method+" "+path+"?"+query.Encode(), c.body, headers...)
-	if response.Status == http.StatusNotFound || response.Status == http.StatusPreconditionFailed {
+	isUncached := o.method == http.MethodHead && response.Status == http.StatusGatewayTimeout
+	if response.Status == http.StatusNotFound || response.Status == http.StatusPreconditionFailed || isUncached {
 		return nil // the request is valid
 	}
 	return err
