@@ -184,8 +184,8 @@ func TestTheLeaderWaitsForRunningHoldersButNotForWaitingOnes(t *testing.T) {
 func TestATenantWithinItsShareTakesFromTheOneThatHoldsTheMost(t *testing.T) {
 	onStage(t, 0, 0, func(s *stage) {
 		// The largest holder is not that of the largest tenant.
-		single := s.instance("single", 50)
-		greedy := []*Holder{s.instance("greedy", 45), s.instance("greedy", 35), s.instance("greedy", 30)}
+		single := s.instance("single", 70)
+		greedy := []*Holder{s.instance("greedy", 35), s.instance("greedy", 30), s.instance("greedy", 25)}
 		time.Sleep(patience)
 		s.expect(s.ask(greedy[2], 34), nil)
 		time.Sleep(patience)
