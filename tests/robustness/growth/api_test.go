@@ -85,7 +85,7 @@ func TestAPIs(t *testing.T) {
 			}
 		}
 	}
-	exceptions := map[string]string{"/application_yaml|_admin_.*/application_json.*:nested$": yamlTokens}
+	exceptions := map[string]string{"_admin_.*/application_.*:(nested|short-items)$": syntaxTree}
 	family{inputs: inputs, sample: 60, exceptions: exceptions}.run(t, s)
 }
 

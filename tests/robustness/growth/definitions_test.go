@@ -19,8 +19,8 @@ import (
 	"github.com/cocache/cocache/tests/support/pgtest"
 )
 
-// yamlTokens is the reason of an exception.
-const yamlTokens = "YAML, which includes JSON of over 10,000 levels, takes about 300 bytes for each token. " +
+// syntaxTree is the reason why the densest definitions are exceptions. JSON of over 10,000 levels is read as YAML.
+const syntaxTree = "Each of up to 250,000 tokens keeps its path and position for error messages, which takes up to about 100 MiB. " +
 	"Parsing waits for the tenant's turn, and counts toward its share of the CPU."
 
 // definitionExample is a definition whose fields are grown in turn. Together, the examples have every field.
@@ -170,7 +170,7 @@ func TestDefinitions(t *testing.T) {
 			fmt.Fprintln(&names, g.name)
 			inputs = append(inputs, example.input(g))
 		}
-		f := family{inputs: inputs, sample: 3, exceptions: map[string]string{":nested$": yamlTokens}}
+		f := family{inputs: inputs, sample: 3, exceptions: map[string]string{":(nested|short-items)$": syntaxTree}}
 		t.Run(example.name, func(t *testing.T) { f.run(t, s) })
 	}
 	for _, pattern := range fieldPatterns("", config.TenantFields()) {
