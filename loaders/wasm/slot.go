@@ -60,6 +60,9 @@ func (s *slot) clear() {
 
 // interruptible returns the context for the slot's call, which ends if the call is ended for lack of memory.
 func (s *slot) interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	if s.holder == nil { // there is no ceiling
+		return ctx, func() {}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
