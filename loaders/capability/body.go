@@ -53,14 +53,9 @@ func (b *FetchBudget) readBody(ctx context.Context, resp *http.Response) ([]byte
 	return body, nil
 }
 
-// decode runs one decoder with a large window at a time, because a few bytes can make it fill that window.
 func (b *FetchBudget) decode(ctx context.Context, coding string, data []byte, stillEncoded bool) ([]byte, error) {
 	if contentcoding.HasLargeWindow(coding) {
-		b.decoding.Lock()
-		defer b.decoding.Unlock()
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
+		return b.decodeInTurns(ctx, coding, data, stillEncoded)
 	}
 	r, err := contentcoding.Open(coding, data)
 	if err != nil {

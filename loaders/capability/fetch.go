@@ -127,6 +127,7 @@ type Fetcher struct {
 	pool        *pool
 	warnings    warnings
 	counts      fetchCounts
+	decoders    decoderTurns
 
 	secretNames []string
 	tokenOwner  tokenOwner
@@ -158,6 +159,7 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	}
 	f := &Fetcher{origins: allowed, secrets: secrets, maxRequests: c.MaxRequests, maxBytes: c.MaxBytes, underPlan: c.UnderPlan}
 	f.handlerOrigin = c.HandlerOrigin
+	f.decoders = newDecoderTurns()
 	f.tokenOwner = tokenOwner{c.Tenant.Name, cmp.Or(c.Namespace, rand.Text())}
 	f.listed = allowed.byText()
 	for _, p := range c.Networks {
@@ -250,7 +252,7 @@ type FetchBudget struct {
 	f          *Fetcher
 	memory     MemoryReserver // may be nil
 	preparing  sync.Mutex     // see prepare
-	decoding   sync.Mutex     // see decode
+	decoding   sync.Mutex     // see decodeInTurns
 	echoes     *echoes        // nil if the loader has no secrets
 	inputs     *Inputs        // likewise
 	restricted atomic.Bool    // see WasRestricted
