@@ -228,7 +228,7 @@ func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) err
 		return err
 	}
 	w := &supervised{Process: p, class: c, compiling: make(chan struct{}, maxCompilations)}
-	options.Measure = func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) }
+	options.Measure = func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) + p.HostBytes() }
 	options.Reclaim = func() bool { return s.retireSeats(w) }
 	options.End = func(error) {
 		w.close()

@@ -72,6 +72,9 @@ type Process struct {
 	reaped sync.Once
 	wg     sync.WaitGroup
 
+	backlog     *backlog
+	largeValues chan *wire.Reply // see reply
+
 	exited    chan struct{}   // closed once the process has been waited for
 	failed    chan struct{}   // closed once exit is set
 	exit      SharedExitError // why the connection ended
@@ -145,7 +148,7 @@ func launch(command []string) (*Process, error) {
 	defer theirs.Close()
 	p := &Process{
 		cmd: exec.Command(command[0], command[1:]...), socket: ours, conn: wire.NewConn(rawsocket.Direct(ours)), stderr: &lastWords{},
-		outbox:    make(chan wire.Message, maxQueued),
+		outbox: make(chan wire.Message, maxQueued), backlog: new(backlog), largeValues: make(chan *wire.Reply),
 		callTable: &callTable{loading: map[uint64]chan *wire.Ready{}, calls: map[uint64]*call{}, stopping: map[uint64]*stoppingCall{}},
 		exited:    make(chan struct{}), failed: make(chan struct{}),
 	}
@@ -237,6 +240,11 @@ func (p *Process) write() {
 		select {
 		case m := <-p.outbox:
 			_ = p.conn.SendBatch(m, p.outbox) // receive notices a closed connection
+		case r := <-p.largeValues:
+			size := 2 * int64(len(r.Read.Value)) // with its encoded copy
+			p.backlog.bytes.Add(size)
+			_ = p.conn.Send(r)
+			p.backlog.bytes.Add(-size)
 		case <-p.failed:
 			return
 		}

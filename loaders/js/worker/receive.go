@@ -64,23 +64,23 @@ func (p *Process) dispatch(m wire.Message) error {
 	case *wire.Cancel:
 		c.cancelRequest(m.ID)
 	case *wire.Fetch:
-		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) {
+		p.answer(c, c.slots, m, m.ID, func(ctx context.Context, r *wire.Reply) {
 			if r.Response, r.Err = c.host.Fetch(ctx, m.FetchRequest); c.holdsBodies {
 				c.bodies.hold(r)
 			}
 		})
 	case *wire.ReadBody:
-		p.answer(c, c.bodySlot, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
+		p.answer(c, c.bodySlot, m, m.ID, func(_ context.Context, r *wire.Reply) { r.Response.Body, r.Err = c.bodies.read(m.FetchID) })
 	case *wire.Turn:
-		p.answer(c, c.bodySlot, m.ID, func(ctx context.Context, r *wire.Reply) {
+		p.answer(c, c.bodySlot, m, m.ID, func(ctx context.Context, r *wire.Reply) {
 			if q, ok := c.host.(queue); ok {
 				r.Queued = q.AwaitTurn(ctx)
 			}
 		})
 	case *wire.Query:
-		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
+		p.answer(c, c.slots, m, m.ID, func(ctx context.Context, r *wire.Reply) { r.Rows, r.Err = c.query(ctx, m.Query) })
 	case *wire.Get:
-		p.answer(c, c.slots, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
+		p.answer(c, c.slots, m, m.ID, func(ctx context.Context, r *wire.Reply) { r.Read, r.Found, r.Err = c.host.Get(ctx, m.Namespace, m.Key) })
 	}
 	return nil
 }
@@ -116,13 +116,16 @@ func (p *Process) retain(id uint64) *call {
 }
 
 // answer performs a call's request in the background and sends the reply.
-func (p *Process) answer(c *call, slots chan struct{}, id uint64, perform func(context.Context, *wire.Reply)) {
+func (p *Process) answer(c *call, slots chan struct{}, request wire.Message, id uint64, perform func(context.Context, *wire.Reply)) {
 	slots <- struct{}{} // a worker that keeps to the protocol stays within this limit
 	ctx, cancel := context.WithCancel(c.ctx)
 	c.mu.Lock()
 	c.requests[id] = cancel
 	c.mu.Unlock()
+	size := sizeOf(request)
+	p.backlog.bytes.Add(size)
 	c.users.Go(func() {
+		defer p.backlog.bytes.Add(-size)
 		stack.Grow()
 		r := &wire.Reply{ID: id}
 		if err := recovery.Run(nil, "request of a script", func() error {
@@ -136,11 +139,25 @@ func (p *Process) answer(c *call, slots chan struct{}, id uint64, perform func(c
 		}
 		// A canceled request gets no reply, which the script would take for the origin's failure.
 		if ctx.Err() == nil {
-			p.send(ctx, r)
+			p.reply(ctx, r)
 		}
 		c.cancelRequest(id)
 		<-slots
 	})
+}
+
+// reply is send, except that a large value does not wait in the outbox, where it would no longer be counted.
+func (p *Process) reply(ctx context.Context, r *wire.Reply) {
+	if len(r.Read.Value) < largeValue {
+		p.send(ctx, r)
+		return
+	}
+	defer p.backlog.hold(r.Read.Value)()
+	select {
+	case p.largeValues <- r:
+	case <-ctx.Done():
+	case <-p.failed:
+	}
 }
 
 func (c *call) cancelRequest(id uint64) {
