@@ -257,8 +257,9 @@ type core struct {
 	pending *pending.Queue // of tiers
 
 	// latestEpoch grows when a successor stops accepting what its predecessors load (I24).
-	latestEpoch atomic.Uint64
-	leasedBytes atomic.Int64 // see leasebytes.go
+	latestEpoch   atomic.Uint64
+	leasedBytes   atomic.Int64 // see leasebytes.go
+	unfilledBytes atomic.Int64 // see fillbacklog.go
 
 	flights    flight.Group[result]
 	demanded   flight.Group[result] // loads that readers asked for though L1 may hold the key

@@ -12,3 +12,9 @@ func KeyApartFrom(c *Cache, others ...string) string {
 	}
 	return key
 }
+
+// FillBacklog stands for the results that other namespaces are storing, until undo is called.
+func FillBacklog() (undo func()) {
+	fillBacklog.Add(maxFillBacklog)
+	return func() { fillBacklog.Add(-maxFillBacklog) }
+}

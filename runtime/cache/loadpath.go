@@ -381,7 +381,7 @@ func (l *load) route(reading l1.Reading, err error) {
 
 // loadAndFill is step 4 for the keys of one loader call.
 func (c *Cache) loadAndFill(loads []*load) {
-	defer c.fill(loads) // also runs if the loader calls runtime.Goexit
+	defer c.fillWithinBacklog(loads) // also runs if the loader calls runtime.Goexit
 	batch, needsSlot := loads[0].shared, loads[0].needsSlot()
 	if needsSlot && batch != nil { // first, because the breaker may open during a batch's wait
 		if !c.awaitTurn(loads) {

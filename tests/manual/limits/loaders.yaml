@@ -33,6 +33,15 @@ limits:
     field: namespaces.*.loads.max-concurrent
     scope: namespace on an instance
     beyond: Further loads wait. If the loader sets `max-instances`, that is the default. With an `http` loader, a route's requests count only if you set `max-concurrent`.
+  - name: Results of 256 KiB or more that wait for Redis
+    constant: runtime/cache.maxFillBacklog
+    unit: bytes
+    scope: instance
+    beyond: A namespace stores one call's results at a time. The others are returned but not cached, and a warning is logged.
+  - name: Responses in brotli or zstd that are decoded at once, or one for each core
+    constant: loaders/capability.maxDecoders
+    scope: instance
+    beyond: Further responses wait.
   - name: Loads that wait; a batch counts as one
     field: namespaces.*.loads.max-queued
     scope: namespace on an instance

@@ -1,0 +1,50 @@
+package cache
+
+// Large fills of a namespace reach Redis one at a time, and a load frees its slot before its fill. Loaders can be
+// faster than that, so the results that wait for their turn need a limit of their own.
+
+import (
+	"sync/atomic"
+
+	"github.com/cocache/cocache/internal/diagnosis/cause"
+	"github.com/cocache/cocache/runtime/internal/transport"
+)
+
+// maxFillBacklog is how many bytes of large results may wait for Redis in one process.
+const maxFillBacklog = 256 << 20
+
+// fillBacklog is the sum of the namespaces' backlogs.
+var fillBacklog atomic.Int64
+
+// fillWithinBacklog is fill for the results of a loader call. Beyond maxFillBacklog, a namespace stores only
+// one call's large results at a time, so one namespace cannot keep the others from storing theirs.
+func (c *Cache) fillWithinBacklog(loads []*load) {
+	var size int64
+	for _, l := range loads {
+		if l.step == stepLoad && l.Err == nil && !l.noStore && !l.isForward() { // a route counts its own responses
+			size += int64(len(l.value.Body.Payload))
+		}
+	}
+	if size >= transport.BulkBytes {
+		isQueued := c.unfilledBytes.Add(size) > size
+		isFull := fillBacklog.Add(size) > maxFillBacklog
+		defer c.unfilledBytes.Add(-size)
+		defer fillBacklog.Add(-size)
+		if isQueued && isFull {
+			c.skipFills(at(stepLoad, loads))
+		}
+	}
+	c.fill(loads)
+}
+
+func (c *Cache) skipFills(loads []*load) {
+	if c.notices.unstored.Due() {
+		c.log.Warn("large results arrive faster than Redis takes them, so some are served but not cached")
+	}
+	for _, l := range loads {
+		if l.Err == nil {
+			l.localOnly = true
+			l.because(cause.FillFailed)
+		}
+	}
+}
