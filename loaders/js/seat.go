@@ -47,6 +47,7 @@ type supervised struct {
 	cpu       *sched.Process // nil in a shared worker; may be nil
 	scale     child.Scale
 	calls     atomic.Int64 // including compilations
+	finished  atomic.Int64 // likewise
 	lastUsed  atomic.Int64 // on Supervisor.clock
 
 	seats     []*seat // guarded by Supervisor.mu
@@ -91,6 +92,7 @@ func (s *seat) Close() {
 func (s *seat) countCalls(delta int64) {
 	if s != nil {
 		s.worker.calls.Add(delta)
+		s.worker.finished.Add(max(-delta, 0))
 		s.worker.lastUsed.Store(s.supervisor.clock.Add(1))
 		s.worker.memory.CountCalls(delta)
 	}
@@ -218,7 +220,7 @@ func (s *Supervisor) seatInRunningWorker(st *seat, c class) bool {
 func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) error {
 	memory := budget.Of(s.memory)
 	options := loadmem.Options{Account: st.owner.CPU, Shared: c != class{}}
-	claim, err := memory.Claim(ctx, options, loadmem.Size{Mapped: minWorkerMemory})
+	claim, err := memory.Claim(ctx, options, loadmem.Size{Mapped: newWorkerMemory})
 	if err != nil {
 		return err
 	}
@@ -228,7 +230,7 @@ func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) err
 		return err
 	}
 	w := &supervised{Process: p, class: c, compiling: make(chan struct{}, maxCompilations)}
-	options.Measure = func() int64 { return max(child.PrivateMemory(p.PID()), minWorkerMemory) + p.HostBytes() }
+	options.Measure = w.countedMemory
 	options.Reclaim = func() bool { return s.retireSeats(w) }
 	options.End = func(error) {
 		w.close()
@@ -252,6 +254,16 @@ func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) err
 func (w *supervised) add(st *seat) {
 	w.seats, w.footprint, st.worker = append(w.seats, st), w.footprint+st.footprint, w
 	st.countCalls(1)
+}
+
+// countedMemory is at least what a small script needs, until the worker has compiled its script and finished a call.
+// A burst would otherwise start more workers than can finish, and all of them would be paused halfway.
+func (w *supervised) countedMemory() int64 {
+	least := int64(minWorkerMemory)
+	if w.finished.Load() < 2 {
+		least = newWorkerMemory
+	}
+	return max(child.PrivateMemory(w.PID()), least) + w.HostBytes()
 }
 
 // close ends the worker. Its memory counts until it is gone.

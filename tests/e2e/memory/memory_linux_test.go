@@ -76,10 +76,14 @@ func TestLoadersStayWithinTheMemoryLimit(t *testing.T) {
 		t.Run(fmt.Sprint(c.limit, "MiB"), func(t *testing.T) {
 			t.Parallel()
 			s := startService(t, binary, c, loaders)
-			s.run(t, "twelve correct modules", func(t *testing.T) { s.readAtOnce(t, "module", "48-0") })
+			s.run(t, "twelve correct modules", func(t *testing.T) { s.readAtOnce(t, "module", correctLoaders, "48-0") })
+			s.run(t, "a burst of small scripts", func(t *testing.T) {
+				prereq.OptIn(t, *allWorkloads || s.limit == small, "-all-workloads")
+				s.readAtOnce(t, "small", smallScripts, "1-100")
+			})
 			s.run(t, "twelve correct scripts", func(t *testing.T) {
 				prereq.OptIn(t, *allWorkloads, "-all-workloads")
-				s.readAtOnce(t, "script", "32-0")
+				s.readAtOnce(t, "script", correctLoaders, "32-0")
 			})
 			s.run(t, "the operator is told", s.testDiagnosis)
 			s.run(t, "a large loader alone", s.testLargeLoaders)
@@ -108,10 +112,10 @@ func (s *service) run(t *testing.T, name string, test func(*testing.T)) {
 }
 
 // readAtOnce reads one key of each of the configuration's namespaces with a prefix. Each is a tenant of its own.
-func (s *service) readAtOnce(t *testing.T, prefix, key string) {
+func (s *service) readAtOnce(t *testing.T, prefix string, count int, key string) {
 	s.fill(t)
 	var readers sync.WaitGroup
-	for i := range correctLoaders {
+	for i := range count {
 		readers.Go(func() { s.expectDone(t, "operator", fmt.Sprint(prefix, i), s.newKey(key)) })
 	}
 	readers.Wait()

@@ -78,6 +78,9 @@ namespaces:
 // correctLoaders is the number of the configuration's namespaces with each engine.
 const correctLoaders = 12
 
+// smallScripts is a number of namespaces whose workers do not fit into the small container together.
+const smallScripts = 48
+
 // startService states the limit with GOMEMLIMIT, which needs no privileges. That gives loaders the budget that they have
 // in a container, and the configuration sets the other two.
 func startService(t *testing.T, binary string, c container, loaders code) *service {
@@ -93,6 +96,9 @@ func startService(t *testing.T, binary string, c container, loaders code) *servi
 	for i := range correctLoaders {
 		add(fmt.Sprint("module", i), "wasm", loaders.module, 64)
 		add(fmt.Sprint("script", i), "js", loaders.script, 64)
+	}
+	for i := range smallScripts {
+		add(fmt.Sprint("small", i), "js", loaders.script, 64)
 	}
 	fleet := servicetest.Fleet{Binary: binary, Env: []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", c.limit)}}
 	s := &service{Instance: fleet.Add(t, 1, config).Start(t)[0], container: c, code: loaders, tenants: map[string]tenant{}}
