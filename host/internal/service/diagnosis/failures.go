@@ -37,7 +37,7 @@ func (e *examination) findStartFailure() {
 		Code:     "loader-cannot-start",
 		Summary:  "The loader cannot start.",
 		Evidence: []string{reason, e.effect(failed)},
-		Advice:   "Change the setting that the error names, deploy other code, or roll back.",
+		Advice:   "If the error is that of an origin or a database, restore that. Otherwise change the setting that the error names, deploy other code, or roll back.",
 		suspects: ofAny,
 		onset:    e.onsetOf(failed, errorShare),
 	}, weightOfErrors, max(e.share(failed), weightOfMisses))
