@@ -19,7 +19,9 @@ const (
 var defaultValue string
 
 // IsSet reports whether settings ask for the environment of release 0.5.0.
-func IsSet(settings map[string]string) bool { return cmp.Or(settings[Setting], defaultValue) == Release05 }
+func IsSet(settings map[string]string) bool {
+	return cmp.Or(settings[Setting], defaultValue) == Release05
+}
 
 // Check returns an error if the setting has another value.
 func Check(settings map[string]string) error {
