@@ -40,6 +40,15 @@ func (b *Budget) threshold() int64 { return b.ceiling.Bytes / 5 * 4 }
 // hardLimit is the ceiling as far as the rest of the process has made room for it.
 func (b *Budget) hardLimit() int64 { return b.ceiling.Bytes - b.ceiling.Unbacked + b.borrowed }
 
+// lendableFor is the most that can be borrowed for a holder's sake.
+func (b *Budget) lendableFor(h *Holder) int64 {
+	c, o := &b.ceiling, &h.options
+	if c.Extra > 0 && !o.Shared && (o.Stored || !c.IsTenant(sched.TenantOf(o.Account))) {
+		return c.Lendable + c.Extra
+	}
+	return c.Lendable
+}
+
 // leader is the holder that may use the reserve, until its calls have ended.
 type leader struct {
 	holder *Holder // may be nil
@@ -117,7 +126,7 @@ func (b *Budget) decide() []func() {
 func (r *round) expire() {
 	now := time.Now()
 	for _, w := range slices.Clone(r.waiters) {
-		isHopeless := w.wanted() > r.ceiling.Bytes-r.ceiling.Unbacked+r.ceiling.Lendable
+		isHopeless := w.wanted() > r.ceiling.Bytes-r.ceiling.Unbacked+r.lendableFor(w.holder)
 		if isHopeless || !now.Before(w.deadline) || w.holder.Err() != nil {
 			r.end(w.holder)
 		}
@@ -187,7 +196,7 @@ func (r *round) appoint() {
 	for h := range r.holders {
 		rank := h.size.total() + asked[h].total()
 		if r.fits(asked[h], r.ceiling.Bytes+r.freeing) {
-			rank += r.ceiling.Bytes + r.ceiling.Lendable
+			rank += r.ceiling.Bytes + r.ceiling.Lendable + r.ceiling.Extra
 		}
 		if rank > best && isGrowing(h) {
 			best = rank
@@ -197,11 +206,15 @@ func (r *round) appoint() {
 }
 
 // borrow asks for the reserve if busy holders need it. It adds what the largest holder needs beyond the threshold, so
-// that the others keep the reserve.
+// that the others keep the reserve. A leader that has waited for long counts together with the largest running holder,
+// which may be reading the leader's namespace.
 func (r *round) borrow() {
-	var largest, unmeasured, needed int64
+	var largestRunning, unmeasured, needed int64
 	for h := range r.holders {
-		largest = max(largest, h.size.total())
+		needed = max(needed, r.loanFor(h, h.size.total()))
+		if h.isBusy() && !h.waits.isRunning() && h.Err() == nil {
+			largestRunning = max(largestRunning, h.size.total())
+		}
 		if h.options.Measure != nil && h.isBusy() {
 			unmeasured = min(Unmeasured, r.threshold()/4)
 		}
@@ -210,12 +223,15 @@ func (r *round) borrow() {
 	for _, w := range r.waiters {
 		busy += w.size.total()
 		if w.holder == r.leader.holder {
-			largest = max(largest, w.wanted())
+			size := w.wanted()
+			if _, waited := w.holder.waits.read(); waited >= patience {
+				size += largestRunning
+			}
+			needed = max(needed, r.loanFor(w.holder, size))
 		}
 	}
-	if busy > r.threshold() {
-		steps := (max(largest-r.threshold(), 0) + loanStep - 1) / loanStep
-		needed = min(r.ceiling.Unbacked+steps*loanStep, r.ceiling.Lendable)
+	if busy <= r.threshold() {
+		needed = 0
 	}
 	if needed >= r.needed || time.Since(r.neededAt) >= calmTime {
 		r.needed, r.neededAt = needed, time.Now()
@@ -223,6 +239,15 @@ func (r *round) borrow() {
 	if r.needed != r.borrowed {
 		wait.Notify(r.tidy)
 	}
+}
+
+// loanFor returns the loan under which a holder can have a size, and still leave the reserve.
+func (r *round) loanFor(h *Holder, size int64) int64 {
+	if size <= r.threshold() {
+		return r.ceiling.Unbacked
+	}
+	steps := (size - r.threshold() + loanStep - 1) / loanStep
+	return min(r.ceiling.Unbacked+steps*loanStep, r.lendableFor(h))
 }
 
 // serve grants what fits. It returns by how much the ceiling is too low for those that must not wait any longer.

@@ -47,7 +47,7 @@ func (s Size) total() int64 { return s.Mapped + 2*s.Heap }
 // HeapOf returns the size of a heap that takes so many bytes with its garbage.
 func HeapOf(bytes int64) Size { return Size{Heap: bytes / 2} }
 
-// Ceiling is what all holders together may have. Its functions are called without any lock held.
+// Ceiling is what all holders together may have. Lend and Warn are called without any lock held.
 type Ceiling struct {
 	// Bytes is 0 if there is no ceiling.
 	Bytes int64
@@ -55,6 +55,10 @@ type Ceiling struct {
 	Unbacked int64
 	// Lendable is the most that can be borrowed: for Unbacked, and for a single holder that needs more than all may have.
 	Lendable int64
+	// Extra can be borrowed beyond Lendable, but not for the new code or the calls of a tenant. The process may not really have it.
+	Extra int64
+	// IsTenant distinguishes the accounts of tenants from those of the operator. It may be nil if Extra is 0.
+	IsTenant func(name string) bool
 	// Lend returns when the rest of the process does without so many bytes in total.
 	Lend func(bytes int64)
 	// Err is the error of a call that does not get its memory.
@@ -84,7 +88,7 @@ type Budget struct {
 	heapPeak   int64 // since the heap's free pages were last returned to the system
 	nextPeak   int64 // since the last attempt to return them began
 	reviewAt   int64 // the use at which the processes must be measured ahead of time
-	needed     int64 // of ceiling.Lendable
+	needed     int64 // of ceiling.Lendable and ceiling.Extra
 	neededAt   time.Time
 	borrowed   int64 // of needed
 	halfFullAt time.Time

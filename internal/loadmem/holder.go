@@ -22,6 +22,8 @@ type Options struct {
 	Account *sched.Account
 	// Shared memory serves several tenants, and counts like a tenant of its own.
 	Shared bool
+	// Stored memory is for opening code that was accepted before. It can use Ceiling.Extra, whoever owns the code.
+	Stored bool
 	// Reclaim closes what is idle, and reports whether that will free the holder's memory. It may be nil.
 	Reclaim func() bool
 	// End stops the holder's calls, and frees its memory. It is nil for a holder that will soon be removed anyway.

@@ -275,6 +275,47 @@ func TestLoans(t *testing.T) {
 	})
 }
 
+func TestALoadAndTheOneThatItWaitsForBorrowTogether(t *testing.T) {
+	onStage(t, 40, 120, func(s *stage) {
+		outer, inner := s.instance("a", 120), s.instance("b", 40)
+		growth := s.ask(inner, 80)
+		time.Sleep(patience)
+		settle()
+		s.expect(growth, nil)
+		s.expectEnded(false, outer)
+	})
+}
+
+func TestOnlyTheOperatorAndStoredCodeGetTheExtraMemory(t *testing.T) {
+	for _, c := range []struct {
+		account   string
+		stored    bool
+		mebibytes int64
+		want      error
+	}{
+		{account: "operator", mebibytes: 500},
+		{account: "operator", mebibytes: 601, want: errShort},
+		{account: "tenant", mebibytes: 500, want: errShort},
+		{account: "tenant", stored: true, mebibytes: 500},
+	} {
+		onStage(t, 0, 100, func(s *stage) {
+			s.mu.Lock()
+			s.ceiling.Extra = 300 * mebibyte
+			s.ceiling.IsTenant = func(name string) bool { return name == "tenant" }
+			s.mu.Unlock()
+			h := s.Add(Options{Account: s.account(c.account), Stored: c.stored})
+			h.CountCalls(1)
+			var err error
+			for size := int64(0); size < c.mebibytes && err == nil; size++ {
+				err = h.Grow(s.t.Context(), mapped(1))
+			}
+			if !errors.Is(err, c.want) {
+				t.Errorf("%+v: got %v", c, err)
+			}
+		})
+	}
+}
+
 func TestReleasedHeapCountsUntilItIsCollected(t *testing.T) {
 	onStage(t, 0, 0, func(s *stage) {
 		first, second := s.instance("a", 90), s.instance("a", 0)

@@ -183,14 +183,20 @@ func (s *service) readGreedily(ctx context.Context, t *testing.T, tn tenant, nam
 	}
 }
 
+// largeTenant may ask for more than the limit. The configuration's loaders would get that, because GOMEMLIMIT states the limit.
+func (s *service) largeTenant(t *testing.T) tenant {
+	return s.tenant(t, "large", []string{s.module, s.script})
+}
+
 // testDiagnosis has a loader ask for more than the service could ever give it.
 func (s *service) testDiagnosis(t *testing.T) {
 	prereq.OptIn(t, *allWorkloads || s.limit == small, "-all-workloads")
+	large := s.largeTenant(t)
 	s.fill(t)
 	const rejections = `cocache_loads_total{outcome="rejected"}`
 	before := s.Metric(t, rejections)
 	for range 3 {
-		status, body := s.read(t.Context(), "operator", "large-module", s.newKey("3000-0"))
+		status, body := s.read(t.Context(), large.token, "n0", s.newKey("3000-0"))
 		if status != http.StatusServiceUnavailable || !strings.Contains(body, `"overloaded"`) || !strings.Contains(body, "limits.max-loader-memory") {
 			t.Fatalf("got %d %s", status, body)
 		}
@@ -199,7 +205,7 @@ func (s *service) testDiagnosis(t *testing.T) {
 		t.Errorf("%v loads count as rejected, want 3", rejected)
 	}
 	servicetest.Eventually(t, "diagnose names the holder", func() bool {
-		return strings.Contains(s.Run(t, "diagnose", "large-module"), "The loaders of large-module ask for more than their share")
+		return strings.Contains(s.Run(t, "diagnose", "large/n0"), "The loaders of large ask for more than their share")
 	})
 	if !slices.ContainsFunc(strings.Split(s.Process().Log(), "\n"), func(line string) bool {
 		return strings.Contains(line, "limits.max-loader-memory") && strings.Contains(line, "tenantBytes")
@@ -214,7 +220,7 @@ func (s *service) testLargeLoaders(t *testing.T) {
 	half := fmt.Sprint(s.limit/2, "-0")
 	s.expectDone(t, "operator", "large-module", s.newKey(half))
 	s.expectDone(t, "operator", "large-script", s.newKey(half))
-	if status, body := s.read(t.Context(), "operator", "large-script", s.newKey(endless)); status != http.StatusServiceUnavailable {
+	if status, body := s.read(t.Context(), s.largeTenant(t).token, "n1", s.newKey(endless)); status != http.StatusServiceUnavailable {
 		t.Errorf("an endless script gets %d %s", status, body)
 	}
 }

@@ -71,7 +71,7 @@ deploy: { key: the-key-of-this-instance, dir: state }
 shutdown: { delay: 0s }
 auth: { tokens: { operator: { sha256: $digest(operator), scopes: [admin, read, deploy], namespaces: "*" } } }
 limits: { max-local-bytes: %dMiB, max-buffer-bytes: %dMiB }
-tenants: { plans: { basic: {} } }
+tenants: { plans: { basic: {}, large: { isolation: process, defaults: { loader: { limits: { max-memory: 2GiB } } } } } }
 namespaces:
 `
 
@@ -183,7 +183,7 @@ func readProc(pid, file string) string {
 	return string(text)
 }
 
-// tenant has the empty plan, and the namespaces n0, n1 and so on.
+// tenant has the namespaces n0, n1 and so on. It has the empty plan, unless its name is "large".
 type tenant struct {
 	servicetest.Client
 	token string
@@ -204,7 +204,11 @@ func (s *service) tenant(t *testing.T, name string, files []string) tenant {
 		}
 		namespaces[i] = fmt.Sprintf(`"n%d": {"ttl": "1h", "codec": "string", "loader": {%s, "limits": {"timeout": "10s"}}}`, i, source)
 	}
-	s.Must(t, "PUT /admin/v1/tenants/"+name, `{"plan": "basic", "namespaces": {`+strings.Join(namespaces, ", ")+"}}")
+	plan := "basic"
+	if name == "large" {
+		plan = name
+	}
+	s.Must(t, "PUT /admin/v1/tenants/"+name, `{"plan": "`+plan+`", "namespaces": {`+strings.Join(namespaces, ", ")+"}}")
 	issued := s.Must(t, "POST /admin/v1/tenants/"+name+"/tokens", `{"name": "app", "scopes": ["read", "deploy"]}`)
 	token := servicetest.Decode[struct{ Token string }](t, issued).Token
 	created := tenant{Client: s.As(token), token: token, code: files}

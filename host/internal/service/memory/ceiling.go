@@ -33,14 +33,15 @@ func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 	overloaded := &cache.OverloadedError{Limit: "limits.max-loader-memory", Value: units.SizeText(wholeMebibytes(budget))}
 	values := s.localLimit(true)
 	others := values + values*cachedGCPercent/100 + s.BufferBytes + 2*s.EmbeddedBytes + serviceBytes
-	affordable := usable()/100*maxPercent - others
+	limit := usable()
+	if knownContainerLimit().IsOwn { // GOMEMLIMIT then stands for no hidden limit
+		limit = available()
+	}
+	affordable := limit/100*maxPercent - others
 	bytes := max(affordable, loadmem.CeilingFor(budget))
 	unbacked := min(bytes-affordable, bytes/5)
 	// A loader that runs alone also gets the budget for large answers, and all but an eighth of that for cached values.
 	lendable := values/8*7 + s.BufferBytes
-	if knownContainerLimit().IsOwn { // GOMEMLIMIT then stands for no hidden limit
-		lendable += available() - usable()
-	}
 	if lent := localBytes - values; lent > 0 { // only trials are running
 		backed := bytes - unbacked
 		bytes, unbacked = max(backed-lent, min(backed, TrialAllowance)), 0
@@ -50,6 +51,8 @@ func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 		Bytes:    bytes,
 		Unbacked: unbacked,
 		Lendable: max(lendable, unbacked),
+		Extra:    available() - limit, // GOMEMLIMIT may be meant for the Go heap alone
+		IsTenant: func(name string) bool { return nsname.Parse(name).Tenant != "" },
 		Lend:     l.lend,
 		Err:      fmt.Errorf("%w: %w", loader.ErrHostResources, overloaded),
 		Warn: func(tenant string, held int64) {

@@ -2,7 +2,10 @@ package memory
 
 import (
 	"log/slog"
+	"runtime/debug"
 	"testing"
+
+	"github.com/cocache/cocache/host/internal/nsname"
 )
 
 func TestTheLoadersCeiling(t *testing.T) {
@@ -25,6 +28,31 @@ func TestTheLoadersCeiling(t *testing.T) {
 			alone := got.Bytes - got.Unbacked + got.Lendable
 			if sizes := [...]int64{got.Bytes / mebibyte, got.Unbacked / mebibyte, alone / mebibyte}; sizes != want {
 				t.Errorf("got %v, want %v", sizes, want)
+			}
+		})
+	}
+}
+
+func TestTheLoadersCeilingUnderGOMEMLIMIT(t *testing.T) {
+	for name, c := range map[string]struct {
+		isOwn          bool
+		ceiling, extra int64 // in MiB
+	}{
+		"in its own container": {isOwn: true, ceiling: 1570},
+		"under a shared limit": {ceiling: 106, extra: 1792},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inContainer(t, 2048*mebibyte)
+			lastLimit.Store(&Limit{Bytes: 2048 * mebibyte, IsOwn: c.isOwn})
+			t.Setenv("GOMEMLIMIT", "256MiB")
+			defer debug.SetMemoryLimit(debug.SetMemoryLimit(256 * mebibyte))
+			s := Settings{BufferBytes: BufferBudget()}
+			got := NewLocal(s, slog.Default()).ceiling(&s, s.localLimit(true))
+			if got.Bytes/mebibyte != c.ceiling || got.Extra/mebibyte != c.extra {
+				t.Errorf("the ceiling is %d MiB, with %d MiB extra", got.Bytes/mebibyte, got.Extra/mebibyte)
+			}
+			if !got.IsTenant(nsname.Prefix("shop", "1")) || got.IsTenant("users") {
+				t.Error("tenants are not told from the configuration's namespaces")
 			}
 		})
 	}
