@@ -270,7 +270,7 @@ func (b *Budget) closeIdle() {
 	b.mu.Lock()
 	excess := b.held.Mapped - b.limit
 	if len(b.waiters) > 0 {
-		wanted := b.held.total()
+		wanted := b.used() - b.garbage()
 		for _, w := range b.waiters {
 			wanted += w.size.total()
 		}

@@ -132,6 +132,19 @@ func TestIdleHoldersAreClosedBeforeAnyCallIsEnded(t *testing.T) {
 	})
 }
 
+func TestIdleHoldersMakeUpForGarbageThatIsNotWorthACollection(t *testing.T) {
+	onStage(t, 40, 120, func(s *stage) {
+		s.instance("idle", 155).CountCalls(-1)
+		settle()
+		h, buffers := s.instance("a", 0), Size{Heap: mebibyte}
+		if !h.TryGrow(buffers) {
+			t.Fatal("there is no room")
+		}
+		h.Shrink(buffers)
+		s.expect(s.ask(h, 4), nil)
+	})
+}
+
 func TestOnlyTheLargestGrowingHolderUsesTheReserve(t *testing.T) {
 	onStage(t, 0, 0, func(s *stage) {
 		small, middle, large := s.instance("a", 40), s.instance("a", 55), s.instance("a", 65)
