@@ -4,19 +4,29 @@ package cache
 // faster than that, so the results that wait for their turn need a limit of their own.
 
 import (
+	"runtime/debug"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/internal/transport"
 )
 
-// maxFillBacklog is how many bytes of large results may wait for Redis in one process.
-const maxFillBacklog = 256 << 20
+// These bound how many bytes of large results may wait for Redis in one process.
+const (
+	minFillBacklog = 64 << 20
+	maxFillBacklog = 256 << 20
+)
+
+// fillBacklogLimit is a sixteenth of Go's memory limit, because a result takes up to four times its size with
+// its copies and their garbage.
+func fillBacklogLimit() int64 {
+	return min(max(debug.SetMemoryLimit(-1)/16, minFillBacklog), maxFillBacklog)
+}
 
 // fillBacklog is the sum of the namespaces' backlogs.
 var fillBacklog atomic.Int64
 
-// fillWithinBacklog is fill for the results of a loader call. Beyond maxFillBacklog, a namespace stores only
+// fillWithinBacklog is fill for the results of a loader call. Beyond the limit, a namespace stores only
 // one call's large results at a time, so one namespace cannot keep the others from storing theirs.
 func (c *Cache) fillWithinBacklog(loads []*load) {
 	var size int64
@@ -27,7 +37,7 @@ func (c *Cache) fillWithinBacklog(loads []*load) {
 	}
 	if size >= transport.BulkBytes {
 		isQueued := c.unfilledBytes.Add(size) > size
-		isFull := fillBacklog.Add(size) > maxFillBacklog
+		isFull := fillBacklog.Add(size) > fillBacklogLimit()
 		defer c.unfilledBytes.Add(-size)
 		defer fillBacklog.Add(-size)
 		if isQueued && isFull {

@@ -33,7 +33,7 @@ limits:
     field: namespaces.*.loads.max-concurrent
     scope: namespace on an instance
     beyond: Further loads wait. If the loader sets `max-instances`, that is the default. With an `http` loader, a route's requests count only if you set `max-concurrent`.
-  - name: Results of 256 KiB or more that wait for Redis
+  - name: Results of 256 KiB or more that wait for Redis, which get a sixteenth of Go's memory limit and at least 64 MiB
     constant: runtime/cache.maxFillBacklog
     unit: bytes
     scope: instance
