@@ -75,7 +75,7 @@ func TestDefinitionCostIsLinear(t *testing.T) {
 		"secrets":           {parts: []string{loader + "   secrets:\n", "    s#: {expose: true}\n"}},
 		"origins":           {parts: []string{loader + "   allow:\n    http:\n", "    - https://h#.a.invalid\n"}},
 		"unknown neighbors": {[]string{loader + "   allow: {namespaces: [", "n#, ", "]}"}, "unknown namespace"},
-		"rules and tags":    {parts: []string{sql + "    tags:\n", "    - t#:{a}\n", "  invalidate-on:\n", "  - {database: main, table: t, tag: 'u#:{a}'}\n"}},
+		"rules and tags":    {[]string{sql + "    tags:\n", "    - t#:{a}\n", "  invalidate-on:\n", "  - {database: main, table: t, tag: 'u#:{a}'}\n"}, "the limit is 64"},
 		"rules and a key":   {[]string{sql + "    key: k", "{a}", "\n  invalidate-on:\n", "  - {database: main, table: t, key: 'k#{b}'}\n"}, "the limit is 32"},
 		"literal braces":    {parts: []string{sql + "    key: k", "{{"}},
 		"routes":            {parts: []string{routes, route + "path: /p#}\n"}},

@@ -31,7 +31,8 @@ func FuzzMsgpackAgreesWithTheLibrary(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value []byte) {
 		value = value[:min(len(value), MaxDepth)]
 		rest := bytes.NewReader(value)
-		want := msgpack.NewDecoder(rest).Skip() == nil && rest.Len() == 0
+		_, err := msgpack.NewDecoder(rest).DecodeRaw()
+		want := err == nil && rest.Len() == 0
 		if err := CheckMsgpack(value); (err == nil) != want {
 			t.Errorf("%q: got %v, but for the library its validity is %v", value, err, want)
 		}
