@@ -155,6 +155,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
 	resources, _ := h.loaders.Resources().(owner.Resources)
 	h.local.LimitLoaders(resources.Loaders)
+	h.local.CountCode(resources.Code)
 	h.loaders.LendMemory(h.local.ReserveForLoader)
 	h.loaders.SetTrialReserver(h.local.ReserveForTrial)
 	watermarks := new(cdc.Watermarks) // consumers advance them, and caches with max-lag read them

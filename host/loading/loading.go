@@ -24,6 +24,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/drain"
+	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/host/internal/tenantlog"
 	"github.com/cocache/cocache/host/internal/wasmhost/machinecode"
 	"github.com/cocache/cocache/host/internal/wasmhost/moduledir"
@@ -76,6 +77,7 @@ type Opener struct {
 	scheduler  *sched.Scheduler // may be nil
 	logs       *tenantlog.Store // may be nil
 	buffers    *buffers.Budget  // may be nil
+	code       *memory.Code     // may be nil
 
 	reclaim      func() (release func())            // see LendMemory; may be nil
 	reserveTrial func(bytes int64) (release func()) // see SetTrialReserver; may be nil
@@ -207,7 +209,11 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	if ns.Code().Engine == "" {
 		return o.placeholder(ns, errNoCode), nil
 	}
-	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns)}
+	code, err := o.reserveCode(ns, how)
+	if err != nil {
+		return nil, err
+	}
+	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns), code: code}
 	if dryrun.Is(ctx) {
 		tenantlog.Detach(s.log)
 	}
@@ -239,11 +245,10 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	s.cpu = cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	spec.CPU = s.cpu
 	s.memory = o.reserveMemory(ctx, ns.Code(), how)
-	var err error
 	s.loader, err = recovery.Result("opening of a loader", func() (loaders.Loader, error) { return loaders.Open(ctx, spec) })
 	s.cpu.Excuse()
 	if err != nil {
-		s.memory.release()
+		s.releaseMemory()
 		s.cpu.Close()
 		o.reportUsage(ns, s.cpu)
 		return nil, err

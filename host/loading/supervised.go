@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/internal/buffers"
@@ -22,6 +23,7 @@ func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 	o.supervisor = js.NewSupervisor(worker, memory.LoaderBudget())
 	o.scheduler = sched.NewForProcess()
 	o.buffers = buffers.New(memory.BufferBudget())
+	o.code = new(memory.Code)
 	return o
 }
 
@@ -30,7 +32,7 @@ func (o *Opener) Resources() any { return o.resources() }
 
 func (o *Opener) resources() owner.Resources {
 	loaders, _ := o.supervisor.Budget().Unwrap().(*loadmem.Budget)
-	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler, Loaders: loaders}
+	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler, Loaders: loaders, Code: o.code}
 }
 
 // SetMemoryBudget sets the memory budget of a supervised opener in bytes. 0 selects the default.
@@ -65,6 +67,19 @@ func (o *Opener) reserveMemory(ctx context.Context, l *config.Loader, how openin
 		return &reservation{end: o.reserveTrial(max(need-memory.TrialAllowance, 0))}
 	}
 	return &reservation{end: o.reclaim()}
+}
+
+// reserveCode accounts for a module that a tenant has deployed. The operator's own are part of the configuration.
+func (o *Opener) reserveCode(ns config.Namespace, how opening) (*reservation, error) {
+	l, tenant := ns.Code(), nsname.Parse(ns.Name).Tenant
+	if l.Engine != config.Wasm || tenant == "" {
+		return nil, nil
+	}
+	release, err := o.code.Reserve(tenant, ns.Name, len(l.Source), how.check)
+	if err != nil {
+		return nil, err
+	}
+	return &reservation{end: release}, nil
 }
 
 func (r *reservation) release() {

@@ -228,7 +228,7 @@ sections:
       deployments-unavailable:
         status: [503]
         meaning: >-
-          Redis is down or full, or the instance cannot start a process. With `outcomeUnknown`, check the history
+          Redis is down or full, or the instance cannot start a process, or has no memory for the code. With `outcomeUnknown`, check the history
           before you retry.
 
   - title: Tenant API

@@ -87,6 +87,9 @@ func TestLoadersStayWithinTheMemoryLimit(t *testing.T) {
 			})
 			s.run(t, "the operator is told", s.testDiagnosis)
 			s.run(t, "a large loader alone", s.testLargeLoaders)
+			if c.limit == small {
+				s.run(t, "large modules in every namespace", s.testLargeCode)
+			}
 			for _, w := range workloads {
 				s.run(t, w.name, func(t *testing.T) {
 					prereq.OptIn(t, *allWorkloads || slices.Contains(w.limits, c.limit), "-all-workloads")
@@ -223,4 +226,25 @@ func (s *service) testLargeLoaders(t *testing.T) {
 	if status, body := s.read(t.Context(), s.largeTenant(t).token, "n1", s.newKey(endless)); status != http.StatusServiceUnavailable {
 		t.Errorf("an endless script gets %d %s", status, body)
 	}
+}
+
+// testLargeCode deploys one large module after another, until the tenant has its share.
+func (s *service) testLargeCode(t *testing.T) {
+	greedy := s.tenant(t, "code", s.files("modules"))
+	defer s.Must(t, "DELETE /admin/v1/tenants/code", "")
+	s.fill(t)
+	greedy.code = slices.Repeat([]string{s.largeFile}, namespacesPerTenant)
+	for i := range namespacesPerTenant {
+		r := greedy.deploy(t, i, "")
+		if r.Status < 300 {
+			s.expectDone(t, greedy.token, fmt.Sprint("n", i), s.newKey("1-0"))
+			continue
+		}
+		if i == 0 || r.Status != http.StatusServiceUnavailable || !strings.Contains(r.Body, "compiled code") {
+			t.Errorf("deployment %d gets %d %s", i, r.Status, r.Body)
+		}
+		s.expectDone(t, s.tenant(t, "newcomer", []string{s.module}).token, "n0", s.newKey("1-0"))
+		return
+	}
+	t.Error("every module was opened")
 }

@@ -27,7 +27,7 @@ const mebibyte = 1 << 20
 type container struct{ limit, values, answers int64 }
 
 // code has the paths of the loaders.
-type code struct{ module, largeModule, extism, script string }
+type code struct{ module, largeModule, largeFile, extism, script string }
 
 func buildCode(t *testing.T) code {
 	t.Helper()
@@ -49,6 +49,7 @@ func buildCode(t *testing.T) code {
 	return code{
 		module:      compile("testdata/module.c"),
 		largeModule: compile("testdata/module.c", fmt.Sprint("-Wl,--initial-memory=", 60*mebibyte)),
+		largeFile:   compile("testdata/module.c", "testdata/table.c", "-Wl,--export=table"),
 		extism:      compile("testdata/extism.c"),
 		script:      script,
 	}

@@ -21,6 +21,11 @@ limits:
     constant: internal/loadmem.maxWait
     scope: wait
     beyond: 503 `overloaded`, or earlier if the load's lease ends
+  - name: Compiled code that a tenant may have if its equal share is less, once all tenants' code takes a third of the memory limit
+    constant: host/internal/service/memory.ordinaryCode
+    unit: bytes
+    scope: tenant and instance
+    beyond: A deployment gets 503 `deployments-unavailable`, and the loads of a stored one fail until there is room.
   - name: Memory for large answers
     field: limits.max-buffer-bytes
     scope: instance

@@ -30,18 +30,21 @@ func (l *Local) LoadersNeedMemory() bool { return l.loaderMemory.IsTight() }
 // ceiling returns the loaders' ceiling beside a budget for cached values.
 func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 	budget := cmp.Or(s.LoaderBytes, LoaderBudget())
-	overloaded := &cache.OverloadedError{Limit: "limits.max-loader-memory", Value: units.SizeText(wholeMebibytes(budget))}
 	values := s.localLimit(true)
 	others := values + values*cachedGCPercent/100 + s.BufferBytes + 2*s.EmbeddedBytes + serviceBytes
-	limit := usable()
-	if knownContainerLimit().IsOwn { // GOMEMLIMIT then stands for no hidden limit
-		limit = available()
-	}
+	limit := limitOfLoaders()
 	affordable := limit/100*maxPercent - others
 	bytes := max(affordable, loadmem.CeilingFor(budget))
 	unbacked := min(bytes-affordable, bytes/5)
 	// A loader that runs alone also gets the budget for large answers, and all but an eighth of that for cached values.
 	lendable := values/8*7 + s.BufferBytes
+	fromValues, fromLoaders := l.roomForCode(s)
+	lendable -= fromValues
+	if fromLoaders > 0 {
+		backed := max(bytes-unbacked-fromLoaders, (bytes-unbacked)/2)
+		unbacked = min(unbacked, backed/4)
+		bytes = backed + unbacked
+	}
 	if lent := localBytes - values; lent > 0 { // only trials are running
 		backed := bytes - unbacked
 		bytes, unbacked = max(backed-lent, min(backed, TrialAllowance)), 0
@@ -54,13 +57,27 @@ func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 		Extra:    available() - limit, // GOMEMLIMIT may be meant for the Go heap alone
 		IsTenant: func(name string) bool { return nsname.Parse(name).Tenant != "" },
 		Lend:     l.lend,
-		Err:      fmt.Errorf("%w: %w", loader.ErrHostResources, overloaded),
+		Err:      overloaded(budget),
 		Warn: func(tenant string, held int64) {
 			l.log.Warn("loads wait or fail, because loaders have used up their memory; "+
 				"lower loader.limits.max-memory of the tenant that holds the most, or raise the memory limit or limits.max-loader-memory",
 				"tenant", cmp.Or(nsname.Parse(tenant).Tenant, tenant), "tenantBytes", held, "budgetBytes", budget, "ceilingBytes", bytes)
 		},
 	}
+}
+
+// limitOfLoaders returns the memory limit from which the loaders' ceiling follows.
+func limitOfLoaders() int64 {
+	if knownContainerLimit().IsOwn { // GOMEMLIMIT then stands for no hidden limit
+		return available()
+	}
+	return usable()
+}
+
+// overloaded is the error of a loader that gets no memory under a budget.
+func overloaded(budget int64) error {
+	limit := &cache.OverloadedError{Limit: "limits.max-loader-memory", Value: units.SizeText(wholeMebibytes(budget))}
+	return fmt.Errorf("%w: %w", loader.ErrHostResources, limit)
 }
 
 // wholeMebibytes rounds a default budget for a message.

@@ -37,6 +37,7 @@ type Local struct {
 	loaders int        // guarded by mu; the reservations
 	trials  int64      // guarded by mu; the bytes of ReserveForTrial
 	loan    int64      // guarded by mu; see lend
+	code    int64      // guarded by mu; the sum of all tenants' Code
 
 	loaderMemory *loadmem.Budget // may be nil
 }
@@ -85,7 +86,8 @@ func (l *Local) reserve(loaders int, trialBytes int64) (release func()) {
 func (l *Local) apply() {
 	s := l.settings.Load()
 	limit := max(s.localLimit(l.loaders > 0)-l.trials, s.localLimit(true))
-	l.setLimit(max(limit-l.loan, s.localLimit(true)/8))
+	code, _ := l.roomForCode(s)
+	l.setLimit(max(limit-code-l.loan, s.localLimit(true)/8))
 	if l.loaderMemory != nil {
 		l.loaderMemory.SetCeiling(l.ceiling(s, limit))
 	}

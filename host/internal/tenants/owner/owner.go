@@ -6,6 +6,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/host/internal/service/memory"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
@@ -16,6 +17,7 @@ type Resources struct {
 	Buffers *buffers.Budget
 	CPU     *sched.Scheduler
 	Loaders *loadmem.Budget
+	Code    *memory.Code
 }
 
 // Shares are the access of one namespace to the Resources. The zero value limits nothing.
