@@ -61,6 +61,11 @@ func (e *UnavailableError) Error() string {
 	if code, ok := errors.AsType[*memory.CodeError](e.Err); ok {
 		return code.Error()
 	}
+	isOfHost := errors.Is(e.Err, loader.ErrHostResources)
+	if isOfHost && errors.As(e.Err, new(*cache.OverloadedError)) {
+		return "this instance has too little memory to compile or start the loader now; " +
+			"use smaller or fewer modules, or ask the operator for more memory"
+	}
 	return "this instance cannot compile or start a loader now"
 }
 
