@@ -39,6 +39,9 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 
 // compileAndOpen lets a child process compile the code before this process looks at it.
 func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits config.Deploy, compilers *fair.Semaphore, how opening) (*Source, error) {
+	if err := o.checkCode(ns, how); err != nil {
+		return nil, err
+	}
 	l := ns.Code()
 	job := compiler.Job{Name: l.Name, Code: l.Source, Wasm: l.Engine == config.Wasm, ABI: l.ABI, Entry: l.Entry}
 	if job.Wasm {

@@ -209,11 +209,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	if ns.Code().Engine == "" {
 		return o.placeholder(ns, errNoCode), nil
 	}
-	code, err := o.reserveCode(ns, how)
-	if err != nil {
-		return nil, err
-	}
-	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns), code: code}
+	s := &Source{of: ns, calls: drain.NewGroup(), log: o.tenantLog(ns)}
 	if dryrun.Is(ctx) {
 		tenantlog.Detach(s.log)
 	}
@@ -245,8 +241,15 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	s.cpu = cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
 	spec.CPU = s.cpu
 	s.memory = o.reserveMemory(ctx, ns.Code(), how)
+	var err error
 	s.loader, err = recovery.Result("opening of a loader", func() (loaders.Loader, error) { return loaders.Open(ctx, spec) })
 	s.cpu.Excuse()
+	if err == nil {
+		s.code, err = o.reserveCode(ns, how)
+		if err != nil {
+			_ = s.loader.Close() // the refusal matters more
+		}
+	}
 	if err != nil {
 		s.releaseMemory()
 		s.cpu.Close()

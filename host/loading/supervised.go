@@ -69,13 +69,29 @@ func (o *Opener) reserveMemory(ctx context.Context, l *config.Loader, how openin
 	return &reservation{end: o.reclaim()}
 }
 
-// reserveCode accounts for a module that a tenant has deployed. The operator's own are part of the configuration.
+// tenantOfModule returns "" unless a tenant has deployed a module. The operator's own are part of the configuration.
+func tenantOfModule(ns config.Namespace) string {
+	if ns.Code().Engine != config.Wasm {
+		return ""
+	}
+	return nsname.Parse(ns.Name).Tenant
+}
+
+// checkCode saves the compilation of a module that reserveCode would refuse.
+func (o *Opener) checkCode(ns config.Namespace, how opening) error {
+	if tenant := tenantOfModule(ns); tenant != "" {
+		return o.code.Check(tenant, ns.Name, len(ns.Code().Source), how.check)
+	}
+	return nil
+}
+
+// reserveCode accounts for a module that has been opened. Until then, the memory for decoding it includes its code.
 func (o *Opener) reserveCode(ns config.Namespace, how opening) (*reservation, error) {
-	l, tenant := ns.Code(), nsname.Parse(ns.Name).Tenant
-	if l.Engine != config.Wasm || tenant == "" {
+	tenant := tenantOfModule(ns)
+	if tenant == "" {
 		return nil, nil
 	}
-	release, err := o.code.Reserve(tenant, ns.Name, len(l.Source), how.check)
+	release, err := o.code.Reserve(tenant, ns.Name, len(ns.Code().Source), how.check)
 	if err != nil {
 		return nil, err
 	}

@@ -31,9 +31,7 @@ func (l *Local) LoadersNeedMemory() bool { return l.loaderMemory.IsTight() }
 func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 	budget := cmp.Or(s.LoaderBytes, LoaderBudget())
 	values := s.localLimit(true)
-	others := values + values*cachedGCPercent/100 + s.BufferBytes + 2*s.EmbeddedBytes + serviceBytes
-	limit := limitOfLoaders()
-	affordable := limit/100*maxPercent - others
+	limit, affordable := limitOfLoaders(), s.leftForLoaders()
 	bytes := max(affordable, loadmem.CeilingFor(budget))
 	unbacked := min(bytes-affordable, bytes/5)
 	// A loader that runs alone also gets the budget for large answers, and all but an eighth of that for cached values.
@@ -64,6 +62,13 @@ func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 				"tenant", cmp.Or(nsname.Parse(tenant).Tenant, tenant), "tenantBytes", held, "budgetBytes", budget, "ceilingBytes", bytes)
 		},
 	}
+}
+
+// leftForLoaders returns the memory that the other budgets leave. It may be negative.
+func (s Settings) leftForLoaders() int64 {
+	values := s.localLimit(true)
+	others := values + values*cachedGCPercent/100 + s.BufferBytes + 2*s.EmbeddedBytes + serviceBytes
+	return limitOfLoaders()/100*maxPercent - others
 }
 
 // limitOfLoaders returns the memory limit from which the loaders' ceiling follows.

@@ -4,9 +4,11 @@ package memory
 // the loaders' ceiling make room for it, and a module that would take too much is not opened.
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -41,9 +43,17 @@ func (l *Local) CountCode(c *Code) {
 	*c = Code{local: l, tenants: map[string]int64{}, namespaces: map[string]int64{}}
 }
 
+// Check returns the error that Reserve would return now.
+func (c *Code) Check(tenant, namespace string, fileBytes int, isNew bool) error {
+	if c == nil || c.local == nil {
+		return nil
+	}
+	c.local.mu.Lock()
+	defer c.local.mu.Unlock()
+	return c.check(tenant, namespace, codeFactor*int64(fileBytes), isNew)
+}
+
 // Reserve returns when there is room for a module with a file of that size, and keeps that until release is called.
-// It fails if all code would exceed a third of the memory limit, and the tenant's its equal share of that.
-// Only a new module is held to GOMEMLIMIT, which may be meant for the Go heap alone.
 func (c *Code) Reserve(tenant, namespace string, fileBytes int, isNew bool) (release func(), err error) {
 	if c == nil || c.local == nil {
 		return func() {}, nil
@@ -51,7 +61,21 @@ func (c *Code) Reserve(tenant, namespace string, fileBytes int, isNew bool) (rel
 	l, bytes := c.local, codeFactor*int64(fileBytes)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	memory := available()
+	if err := c.check(tenant, namespace, bytes, isNew); err != nil {
+		return nil, err
+	}
+	c.add(tenant, namespace, bytes)
+	return sync.OnceFunc(func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		c.add(tenant, namespace, -bytes)
+	}), nil
+}
+
+// check fails if all code would exceed a third of the memory limit, and the tenant's its equal share of that.
+// Only a new module is held to GOMEMLIMIT, which may be meant for the Go heap alone. It requires local.mu.
+func (c *Code) check(tenant, namespace string, bytes int64, isNew bool) error {
+	l, memory := c.local, available()
 	if isNew {
 		memory = limitOfLoaders()
 	}
@@ -63,14 +87,9 @@ func (c *Code) Reserve(tenant, namespace string, fileBytes int, isNew bool) (rel
 	total, own := l.code+growth, c.tenants[tenant]+growth
 	exceedsLimit := growth > 0 && total > max(limit, bytes)
 	if exceedsLimit && own > max(limit/int64(sharers), ordinaryCode) {
-		return nil, &CodeError{own, limit}
+		return &CodeError{own, limit}
 	}
-	c.add(tenant, namespace, bytes)
-	return sync.OnceFunc(func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		c.add(tenant, namespace, -bytes)
-	}), nil
+	return nil
 }
 
 // add requires local.mu.
@@ -88,10 +107,12 @@ func addTo(sums map[string]int64, name string, bytes int64) {
 	}
 }
 
-// roomForCode divides the code between cached values, which give up to half of their budget, and the loaders'
-// ceiling. It requires mu.
+// roomForCode divides the code between cached values and the loaders' ceiling. The ceiling first gives what it has
+// beyond the loaders' budget, and then cached values give up to half of theirs. It requires mu.
 func (l *Local) roomForCode(s *Settings) (fromValues, fromLoaders int64) {
 	code := l.code / codeStep * codeStep
-	fromValues = min(code, s.localLimit(true)/2)
+	left := s.leftForLoaders()
+	spare := max(min(left-loadmem.CeilingFor(cmp.Or(s.LoaderBytes, LoaderBudget())), left/2), 0)
+	fromValues = min(max(code-spare, 0), s.localLimit(true)/2)
 	return fromValues, code - fromValues
 }

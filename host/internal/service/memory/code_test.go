@@ -54,3 +54,22 @@ func TestTenantsCodeIsDeductedAndLimited(t *testing.T) {
 	expect(128, 213)
 	open("alone", 32, true)
 }
+
+func TestCodeTakesSpareMemoryBeforeCachedValues(t *testing.T) {
+	inContainer(t, 8192*mebibyte)
+	s := Settings{MaxLocalBytes: 200 * mebibyte, BufferBytes: BufferBudget()}
+	local, code := NewLocal(s, slog.Default()), new(Code)
+	local.CountCode(code)
+	before := local.ceiling(&s, s.MaxLocalBytes).Bytes
+	release, err := code.Reserve("shop", "shop/a", 16*mebibyte, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	if got := local.Budget.Limit(); got != s.MaxLocalBytes {
+		t.Errorf("cached values have %d MiB, want the 200 that are set", got/mebibyte)
+	}
+	if fall := before - local.ceiling(&s, s.MaxLocalBytes).Bytes; fall != 112*mebibyte {
+		t.Errorf("the ceiling fell by %d MiB, want 112", fall/mebibyte)
+	}
+}
