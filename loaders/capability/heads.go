@@ -36,25 +36,27 @@ func checkFields(resp *http.Response) error {
 // headTurns has an element for each large head that is being read.
 type headTurns chan struct{}
 
-// Begin starts to count a connection's bytes as the head for the request of ctx. It ignores HTTP/2 over TLS.
-func (turns headTurns) Begin(ctx context.Context, conn net.Conn) {
-	if secure, ok := conn.(*tls.Conn); ok && secure.ConnectionState().NegotiatedProtocol == "h2" {
-		return
+// Begin starts to count a connection's bytes as the head for the request of ctx, and returns the number of that
+// head. It ignores HTTP/2 over TLS.
+func (turns headTurns) Begin(ctx context.Context, conn net.Conn) (number uint64) {
+	secure, isTLS := conn.(*tls.Conn)
+	h := headOf(conn)
+	if h == nil || isTLS && secure.ConnectionState().NegotiatedProtocol == "h2" {
+		return 0
 	}
-	if h := headOf(conn); h != nil {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		h.reset()
-		h.ctx, h.turns = ctx, turns
-	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.reset()
+	h.ctx, h.turns = ctx, turns
+	return h.number
 }
 
 // End follows Begin when the head has arrived or the request has failed. Another request may have the connection by then.
-func (headTurns) End(ctx context.Context, conn net.Conn) {
-	if h := headOf(conn); h != nil {
+func (headTurns) End(conn net.Conn, number uint64) {
+	if h := headOf(conn); h != nil && number != 0 {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if h.ctx == ctx {
+		if h.number == number {
 			h.reset()
 		}
 	}
@@ -64,6 +66,7 @@ func (headTurns) End(ctx context.Context, conn net.Conn) {
 type pendingHead struct {
 	mu      sync.Mutex      // guards the following fields
 	ctx     context.Context // of the request; nil unless it waits for a head
+	number  uint64          // changes whenever a head begins or ends
 	turns   headTurns
 	bytes   int
 	hasTurn bool
@@ -84,6 +87,7 @@ func (h *pendingHead) reset() {
 		<-h.turns
 	}
 	h.ctx = nil
+	h.number++
 	h.bytes, h.hasTurn = 0, false
 }
 
@@ -97,6 +101,7 @@ func (h *pendingHead) add(bytes int) {
 func (h *pendingHead) awaitTurn() error {
 	h.mu.Lock()
 	ctx, turns := h.ctx, h.turns
+	number := h.number
 	needsTurn := ctx != nil && h.bytes >= smallHead && !h.hasTurn
 	h.mu.Unlock()
 	if !needsTurn {
@@ -109,7 +114,7 @@ func (h *pendingHead) awaitTurn() error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.hasTurn = h.ctx == ctx
+	h.hasTurn = h.number == number
 	if !h.hasTurn { // the request has failed meanwhile
 		<-turns
 	}

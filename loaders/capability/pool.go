@@ -179,17 +179,18 @@ func (p *pool) send(ctx context.Context, g *generation, req *http.Request) (*htt
 	isH2C := transport != g.http1 && p.h2c || transport == g.cleartextGRPC
 	var connected, reused atomic.Bool
 	var conn net.Conn // GotConn runs on this goroutine
+	var head uint64
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
 		connected.Store(true)
 		reused.Store(c.Reused)
 		if !isH2C {
-			g.heads.End(ctx, conn) // of an earlier attempt
+			g.heads.End(conn, head) // of an earlier attempt
 			conn = c.Conn
-			g.heads.Begin(ctx, conn)
+			head = g.heads.Begin(ctx, conn)
 		}
 	}})
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
-	g.heads.End(ctx, conn)
+	g.heads.End(conn, head)
 	if err == nil && resp.ProtoMajor == 2 && transport == g.shortLived {
 		g.http2.Store(req.URL.Host, nil)
 	}

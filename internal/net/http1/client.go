@@ -25,8 +25,8 @@ type Client struct {
 	MaxHeaderBytes int64 // of a response
 	// Heads is told while a connection waits for the head of a response. It may be nil.
 	Heads interface {
-		Begin(context.Context, net.Conn)
-		End(context.Context, net.Conn)
+		Begin(context.Context, net.Conn) (number uint64)
+		End(conn net.Conn, number uint64)
 	}
 
 	mu       sync.Mutex

@@ -69,8 +69,8 @@ func (c *conn) roundTrip(ctx context.Context, r Request) (*http.Response, error)
 // exchange writes r, and reads up to the body of the final response.
 func (c *conn) exchange(ctx context.Context, r Request) (*http.Response, error) {
 	if watcher := c.client.Heads; watcher != nil {
-		watcher.Begin(ctx, c.socket)
-		defer watcher.End(ctx, c.socket)
+		number := watcher.Begin(ctx, c.socket)
+		defer watcher.End(c.socket, number)
 	}
 	limit, trace := c.client.MaxHeaderBytes, httptrace.ContextClientTrace(ctx)
 	c.limited.N = limit
