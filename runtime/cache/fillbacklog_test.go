@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/loader"
@@ -31,6 +32,7 @@ func TestLargeResultsBeyondTheBacklogAreServedButNotCached(t *testing.T) {
 				}
 			})
 			a.get(w.t, "first")
+			synctest.Wait() // a reader gets its answer just before its fill leaves the backlog
 			a.get(w.t, "later")
 			for key, want := range map[string]bool{"first": true, "small": true, "second": !isFull, "later": true} {
 				if state := w.state(key); (state != "") != want {
