@@ -131,7 +131,7 @@ func TestEncodeRefuses(t *testing.T) {
 		{"raw", `1`, "a number"}, {"raw", `1n`, "a bigint"}, {"raw", `new Date(0)`, "a Date"}, {"raw", `({})`, "an object"},
 		{"json", `ctx.bytes("{")`, "JSON"}, {"json", `ctx.bytes("1 2")`, "JSON"}, {"json", `ctx.bytes("")`, "JSON"},
 		{"json", `ctx.bytes(new Uint8Array([0x22, 0xff, 0x22]))`, "UTF-8"}, {"json", `ctx.bytes({})`, "an object"}, {"string", `ctx.bytes("\ud800")`, "surrogate"},
-		{"string", `ctx.bytes(new Uint8Array([0xff]))`, "UTF-8"}, {"msgpack", `ctx.bytes("")`, "truncated"},
+		{"string", `ctx.bytes(new Uint8Array([0xff]))`, "UTF-8"}, {"msgpack", `ctx.bytes("")`, "empty"},
 		{"msgpack", `ctx.bytes(new Uint8Array([0xc1]))`, "0xc1"}, {"msgpack", `ctx.bytes(new Uint8Array([1, 2]))`, "follow"},
 		{"msgpack", `ctx.bytes(new Uint8Array([0xdd, 255, 255, 255, 255]))`, "truncated"},
 		{"msgpack", `ctx.bytes(new Uint8Array(100000).fill(0x91))`, "10000 levels"},
