@@ -64,7 +64,8 @@ func (r *bodyReservation) Reserve(ctx context.Context, bytes int64) error {
 		return err
 	}
 	l := r.limiter
-	if r.total += bytes; r.total <= loadmem.SmallBuffers || l.memory == nil {
+	r.total += bytes
+	if r.total <= loadmem.SmallBuffers || l.memory == nil {
 		return nil
 	}
 	if r.holder.Load() == nil {
