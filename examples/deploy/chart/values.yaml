@@ -51,7 +51,7 @@ listeners:
     service: { type: ClusterIP, port: 9090, annotations: {} }
 
 # The service derives its memory budgets and its number of CPUs from the limits, so both are required.
-# Modules and sandboxed scripts stay within the memory limit. If a process plug-in or a trusted script exhausts it, the kernel
+# Modules and sandboxed scripts have a ceiling below the memory limit. If a plug-in or a trusted script exhausts that limit, the kernel
 # may kill the service first, unless the requests equal the limits.
 resources:
   requests: { cpu: 1, memory: 2Gi }
