@@ -55,8 +55,9 @@ lint_scripts() {
 check lint_format
 check go vet ./...
 check go vet -C tests/bench ./...
+check go vet -C .ci/image ./...
 if need "shellcheck: install the package shellcheck" command -v shellcheck; then
-  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/preremove .ci/sdks examples/postgres/run
+  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/packages .ci/preremove .ci/sdks examples/postgres/run
 fi
 if need "actionlint: install the version in tests/tools/environment.yaml" command -v actionlint; then
   check actionlint .github/workflows/*.yaml
@@ -65,6 +66,7 @@ if need "git history: use a full clone, or run git fetch --unshallow" git cat-fi
   if need "golangci-lint: install the version in tests/tools/environment.yaml" command -v golangci-lint; then
     check lint_go .
     check lint_go tests/bench
+    check lint_go .ci/image
   fi
   if need "npm packages: run npm ci --prefix tests/tools" "$npm_bin/tsc" --version; then
     lint_scripts
