@@ -26,6 +26,8 @@ type fence struct {
 	// Set by prepare.
 	patched     map[string]string // the text of each changed file
 	fingerprint string
+
+	failures string // what the catchers have printed without the fence; set by leaveOut
 }
 
 // catcher is a test that fails without the fence.

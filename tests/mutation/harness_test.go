@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 // sample is a module for testing the harness.
@@ -54,7 +52,6 @@ func TestAll(t *testing.T) {
 
 func sampleTree(t *testing.T, changes map[string]string) tree {
 	t.Helper()
-	prereq.Program(t, "git", "install the package git")
 	module, files := tree{t.TempDir(), t.TempDir()}, maps.Clone(sample)
 	maps.Copy(files, changes)
 	for name, text := range files {
@@ -123,6 +120,9 @@ func TestEachPatchIsJudgedAlone(t *testing.T) {
 		c := cases[f.file]
 		if (err == nil) != (c.wantError == "") || !strings.Contains(fmt.Sprint(err), c.wantError) {
 			t.Errorf("%s: error = %v, want %q", f.file, err, c.wantError)
+		}
+		if shown := strings.Contains(f.failures, ": wrong\n"); shown != (err == nil && len(f.failsBy) == 0) {
+			t.Errorf("%s: error = %v, but its failures are %q", f.file, err, f.failures)
 		}
 		if covered[f] != c.shared {
 			t.Errorf("%s: in the shared binary = %v, want %v", f.file, covered[f], c.shared)

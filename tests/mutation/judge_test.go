@@ -20,7 +20,9 @@ const (
 var (
 	errSkipped = errors.New("was skipped: it needs what is not installed here")
 
-	crashLine   = regexp.MustCompile(`(?m)^(?:panic|fatal error): .*`)
+	crashLine = regexp.MustCompile(`(?m)^(?:panic|fatal error): .*`)
+	// verdictLine must not be repeated for an expected failure, because tests/run would list it as a real one.
+	verdictLine = regexp.MustCompile(`(?m)^(?: *--- FAIL: .*|FAIL)\n`)
 	messageLine = regexp.MustCompile(`(?m)^ +(\S+\.go:\d+: )`)
 )
 

@@ -34,14 +34,12 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/cocache/cocache/tests/support/prereq"
 )
 
 var (
 	all         = flag.Bool("all", false, "TestFences: every fence")
 	onlyChanged = flag.Bool("changed", false, "TestFences: only the fences whose fingerprint differs from "+recordFile)
-	only        = flag.String("only", "", "TestFences: only the fences whose file name matches this regular expression")
+	only        = flag.String("only", "", "TestFences: only the fences whose file name matches this regular expression; shows how their tests fail")
 	recording   = flag.Bool("record", false, "TestFences: update "+recordFile)
 )
 
@@ -52,7 +50,6 @@ const (
 
 // TestFences checks every patch, and runs the tests that are to catch those chosen.
 func TestFences(t *testing.T) {
-	prereq.Program(t, "git", "install the package git")
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -99,6 +96,9 @@ func TestFences(t *testing.T) {
 			t.Fatalf("stopped during %s: %v", f.file, context.Cause(ctx))
 		case err == nil:
 			t.Logf("%s: %.1f s", f.file, time.Since(previous).Seconds())
+			if *only != "" {
+				t.Logf("%s\n\n%s", f.title, f.failures)
+			}
 			caught[f.file] = f.fingerprint
 			save()
 		case shortRun && errors.Is(err, errSkipped): // in CI, the test fails instead
@@ -108,7 +108,9 @@ func TestFences(t *testing.T) {
 		}
 		previous = time.Now()
 	})
-	t.Log(caught.summary(fences))
+	if *only == "" {
+		t.Log(caught.summary(fences))
+	}
 }
 
 // leaveOutEach runs the fences' tests, one package at a time. It reports each fence once: at its
@@ -183,6 +185,7 @@ func (s *suite) leaveOut(ctx context.Context, f *fence) (err error) {
 		if err := f.judge(c, s.control, out, err); err != nil {
 			return fmt.Errorf("%w\n%s", err, excerpt(out))
 		}
+		f.failures += fmt.Sprintf("Without the fence, %s fails as it must:\n%s", c.test, excerpt(verdictLine.ReplaceAllString(out, "")))
 	}
 	return nil
 }

@@ -32,27 +32,17 @@ func (t tree) prepare(f *fence) error {
 		}
 		inputs = append(inputs, source)
 	}
-	dir := filepath.Join(t.scratch, "patched", f.file)
+	f.patched = map[string]string{}
 	for _, name := range f.changes {
 		source, err := readFile(t.root, name)
 		if err != nil {
 			return err
 		}
 		inputs = append(inputs, source)
-		if err := writeFile(dir, name, source); err != nil {
-			return err
-		}
-	}
-	if err := apply(dir, f.patch); err != nil {
-		return err
-	}
-	f.patched = map[string]string{}
-	for _, name := range f.changes {
-		source, err := readFile(dir, name)
-		if err != nil {
-			return err
-		}
 		f.patched[name] = source
+	}
+	if err := applyDiff(f.patch, f.patched); err != nil {
+		return fmt.Errorf("the patch no longer applies: leave the fence out of the code as it is now, and keep that diff: %w", err)
 	}
 	sum := sha256.Sum256([]byte(strings.Join(inputs, "\x00")))
 	f.fingerprint = fmt.Sprintf("%x", sum[:6])
@@ -100,17 +90,6 @@ func writeFile(dir, name, text string) error {
 		return err
 	}
 	return os.WriteFile(file, []byte(text), 0o644)
-}
-
-// apply patches the copies in dir, which is no repository and asks for none above it.
-func apply(dir, patch string) error {
-	git := exec.Command("git", "apply", "-C1", "-")
-	git.Dir, git.Stdin = dir, strings.NewReader(patch)
-	git.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir))
-	if out, err := git.CombinedOutput(); err != nil {
-		return fmt.Errorf("the patch no longer applies: leave the fence out of the code as it is now, and keep that diff\n%s", out)
-	}
-	return nil
 }
 
 // binary is the test binary of a package.
