@@ -8,7 +8,7 @@ import (
 )
 
 // histogram has one count for each bound of figures.ReadBounds or figures.LoadBounds, and one for
-// longer durations. Changing those bounds requires a new version in reportKey.
+// longer durations. Changing those bounds requires a new version in records.Activity.
 type histogram [12]uint64
 
 func histogramOf(from figures.Histogram) (h histogram) {

@@ -91,7 +91,7 @@ type Sample struct {
 	// time, so it is called only once in a while.
 	ReadFigures func() figures.Figures
 
-	// These are the results of origins.Meter.Recent.
+	// These are the results of originstats.Meter.Recent.
 	Origins     []originstats.Row
 	SlowestLoad float32
 	Circumstances

@@ -119,7 +119,7 @@ func (i *testInstance) view() View {
 
 func TestHistogramFitsTheBounds(t *testing.T) {
 	if n := len(histogram{}) - 1; len(figures.ReadBounds) != n || len(figures.LoadBounds) != n {
-		t.Fatal("the bounds have changed; change histogram and the version in reportKey")
+		t.Fatal("the bounds have changed; change histogram and the version in records.Activity")
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // Origin is what a namespace has asked of one origin in the last 30 to 60 seconds, on all instances.
 // Each request is in one of Statuses, Failures, Timeouts and Canceled.
 type Origin struct {
-	// Origin is scheme://host[:port] as the configuration allows it, or origins.Other.
+	// Origin is scheme://host[:port] as the configuration allows it, or originstats.Other.
 	Origin   string           `json:"origin"`
 	Requests uint64           `json:"requests"`
 	Statuses totals.Responses `json:"statuses,omitzero"`

@@ -16,7 +16,7 @@ import (
 	"github.com/cocache/cocache/runtime/cache"
 )
 
-// Health implements fleet.Source.
+// Health implements fleetstats.Source.
 func (o *Operator) Health(ctx context.Context) fleetstats.Health {
 	status := o.Status(ctx)
 	last := status.Configuration.LastReload
@@ -24,7 +24,7 @@ func (o *Operator) Health(ctx context.Context) fleetstats.Health {
 		MemoryBudget: &fleetstats.MemoryBudget{UsedBytes: o.LocalBudget.Used(), MaxBytes: o.LocalBudget.Limit()}}
 }
 
-// Samples implements fleet.Source.
+// Samples implements fleetstats.Source.
 func (o *Operator) Samples() iter.Seq[fleetstats.Sample] {
 	return func(yield func(fleetstats.Sample) bool) {
 		for v := range o.Registry.OpenVersions() {
@@ -55,7 +55,7 @@ func (o *Operator) Samples() iter.Seq[fleetstats.Sample] {
 	}
 }
 
-// Members implements fleet.Source.
+// Members implements fleetstats.Source.
 func (o *Operator) Members(ctx context.Context) (members []fleetstats.Member, _ error) {
 	listed, err := o.Roster.List(ctx)
 	if err != nil {
