@@ -14,8 +14,11 @@ import (
 )
 
 const (
-	maxReadmeLines   = 120
+	maxReadmeLines   = 150
 	firstScreenLines = 30
+
+	// proofHeading begins the part of the README whose commands run in the checkout.
+	proofHeading = "## How the guarantee is tested\n"
 )
 
 func readme(t *testing.T) string { return servicetest.ReadFile(t, root+"/README.md") }
@@ -27,6 +30,11 @@ func TestReadmeStartsWithItsCommands(t *testing.T) {
 	}
 	screen := strings.Join(lines[:firstScreenLines], "\n")
 	wantOutput(t, screen, "examples/quickstart/config.yaml\n./tests/run\ncocache-run config.yaml\nrefresh-window\nwasm:")
+}
+
+func TestReadmeRemovesAFence(t *testing.T) {
+	_, proof, _ := strings.Cut(readme(t), proofHeading)
+	follow(t, stepsOf(t, proof), strict{}, root, t.TempDir())
 }
 
 // readmeCommand returns the first command that contains a text. It is a line or a code span.
@@ -42,7 +50,7 @@ func readmeCommand(t *testing.T, page, text string) string {
 // followReadme runs the README's commands as they are written, except for their ports.
 func followReadme(t *testing.T, bin string, example *exampleProject) {
 	free := freePorts(t)
-	page := free(readme(t))
+	page, _, _ := strings.Cut(free(readme(t)), proofHeading)
 
 	quickstart := readmeCommand(t, page, "cocache-run examples/quickstart/")
 	startInTerminal(t, quickstart, free("127.0.0.1:8080"), free("PORT=8080"))
