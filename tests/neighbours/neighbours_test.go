@@ -1,11 +1,8 @@
 // Package neighbours has one tenant ask for a hundred times what it may, and looks at what
 // that costs the others. It starts the binary with a real Redis, as an operator does.
 //
-// The ordinary tests count: what was served, loaded, sent to Redis and kept. How much later
-// the others are answered is measured by itself, on a machine that does nothing else:
-//
-//	./tests/run only ./tests/neighbours    counts
-//	./tests/run neighbours                 times
+// The tests count what was served, loaded, sent to Redis and kept. tests/robustness/isolation
+// measures the latency beside a noisy tenant.
 package neighbours
 
 import (
@@ -25,12 +22,6 @@ import (
 var binaries string
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && roles[os.Args[1]] != nil {
-		if err := roles[os.Args[1]](os.Args[2:]); err != nil {
-			log.Fatal(err)
-		}
-		return
-	}
 	prereq.Suite("slow")
 	os.Exit(buildAndRun(m))
 }

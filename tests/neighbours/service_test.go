@@ -1,7 +1,6 @@
 package neighbours
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -39,7 +38,7 @@ redis: { addresses: [%q], heartbeat: 1m }
 shutdown: { delay: 0s }
 namespaces:
 %s`, s.redis.Addr, namespaces))
-	s.Process = servicetest.Shell{}.Start(t, cmp.Or(*binary, filepath.Join(binaries, "cocache-run")), file)
+	s.Process = servicetest.Shell{}.Start(t, filepath.Join(binaries, "cocache-run"), file)
 	t.Cleanup(s.client.CloseIdleConnections)
 	s.addr = map[string]string{"HTTP": s.HTTP, "RESP": s.RESP}
 	return s

@@ -66,6 +66,19 @@ func inTurn(request, body string, headers ...string) func(context.Context, clien
 	}
 }
 
+// retried repeats an attempt without a pause, as long as its outcome stays the same.
+func retried(retries int, attempt func(context.Context, client, int) string) func(context.Context, client, int) string {
+	return func(ctx context.Context, c client, n int) string {
+		first := attempt(ctx, c, n)
+		for range retries {
+			if result := attempt(ctx, c, n); result != first {
+				return first + ", then " + result
+			}
+		}
+		return first
+	}
+}
+
 // stalledUpload announces a value of that size, and never sends it.
 func stalledUpload(size int) func(context.Context, client, int) string {
 	return func(ctx context.Context, c client, n int) string {

@@ -38,6 +38,11 @@ func buffersAreFull(t *testing.T, instance *service, _ client) bool {
 	return instance.metric(t, `cocache_passes_total{reason="buffer-limit"}`) > 0
 }
 
+// keysBackOff reports whether a retry has got its key's last error without another load. That takes four failures.
+func keysBackOff(t *testing.T, instance *service, _ client) bool {
+	return instance.metric(t, `cocache_loads_suppressed_total{reason="backoff"}`) > 0
+}
+
 // connectionsAreExhausted reports whether the slow queries use about as many connections as a tenant may have.
 func connectionsAreExhausted(t *testing.T, pg *pgtest.Server) bool {
 	const limit = 16
