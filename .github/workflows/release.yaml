@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  REGISTRY: ghcr.io
+
 jobs:
   test:
     runs-on: ubuntu-24.04
@@ -16,9 +19,9 @@ jobs:
       options: --init --security-opt seccomp=unconfined # Chromium's sandbox needs user namespaces
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0, persist-credentials: false }
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: { init-shell: none }
       - name: Own the checkout, as git requires
         run: chown -R root:root .
@@ -27,48 +30,85 @@ jobs:
       - name: Compare every library with its reference
         run: .ci/run release
 
-  publish:
-    needs: test
-    permissions:
-      contents: write
-      packages: write
+  # Builds each package once, and tests those files.
+  packages:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    container:
+      image: golang:1.26-bookworm
+      options: --init
+    timeout-minutes: 180
     defaults:
       run:
-        shell: bash -el {0} # a login shell has the tools of the conda environment
+        shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0, persist-credentials: false }
-      - uses: actions/setup-go@v5
-        with: { go-version: "1.26", check-latest: true }
-      - uses: actions/setup-node@v4
-        with: { node-version: 22, registry-url: "https://registry.npmjs.org" }
-      - uses: mamba-org/setup-micromamba@v2
-        with: { environment-file: tests/tools/environment.yaml, environment-name: tools }
+      - uses: mamba-org/setup-micromamba@v3
+        with: { init-shell: none }
+      - name: Own the checkout, as git requires
+        run: chown -R root:root .
+      - name: Install the tools
+        run: |
+          .ci/run setup setup-guest
+          echo /opt/cocache-tests/tools/bin >>"$GITHUB_PATH"
 
       # This job's Go builds the binaries, so it is the one whose standard library matters.
       - name: Look for known vulnerabilities
         run: CGO_ENABLED=0 go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/... ./runtime/... ./sdk/...
 
-      - name: Sign in to the registries
-        env:
-          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: |
-          npm whoami || { echo "::error::npm refuses NPM_TOKEN, which lasts at most 90 days. Nothing was published. Renew it, and run this job again."; exit 1; }
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
-          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
+      - name: Build the packages
+        run: COCACHE_IMAGE="$REGISTRY/${GITHUB_REPOSITORY,,}" .ci/packages dist
 
-      - name: Build everything, and publish the files and the image
+      # The upload comes before the tests, so that no test can change what is published.
+      - uses: actions/upload-artifact@v7
+        with: { name: packages, path: dist, if-no-files-found: error, overwrite: true, compression-level: 0 }
+
+      - name: Use the packages, and publish them on loopback
+        run: .ci/run only ./tests/release/install -run TestRelease -dist "$PWD/dist"
+      - name: Run the packages in a virtual machine
         env:
-          GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-        run: COCACHE_IMAGE="ghcr.io/${GITHUB_REPOSITORY,,}" goreleaser release --clean --timeout 50m
+          COCACHE_TEST_STRICT: 1 # a missing program must not skip the suite
+        run: ./tests/run guest -dist "$PWD/dist" -arm64
+
+  # Every step can be repeated, except the last one after it has succeeded. tests/release/install runs them all.
+  publish:
+    needs: [test, packages]
+    permissions:
+      contents: write
+      packages: write
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash -el {0} # a login shell has the tools of the conda environment
+    steps:
+      - uses: actions/checkout@v7
+        with: { persist-credentials: false }
+      - uses: mamba-org/setup-micromamba@v3
+        with: { environment-file: tests/tools/environment.yaml, environment-name: tools }
+      - uses: actions/download-artifact@v8
+        with: { name: packages, path: dist }
+
+      - name: Check the files
+        run: cd dist && sha256sum --check SHA256SUMS
+
+      - name: Sign in to the registry
+        env:
+          GH_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+        run: |
+          crane auth login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+
+      - name: Publish the image
+        run: crane push dist/image "$REGISTRY/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}" >image.txt
 
       - name: Publish the chart
-        run: helm push "build/cocache-${GITHUB_REF_NAME#v}.tgz" "oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts"
+        run: helm push "dist/cocache-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY/${GITHUB_REPOSITORY_OWNER,,}/charts"
 
-      - name: Publish the npm packages
+      - name: Publish the files
         env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-        run: for package in client loader; do npm publish "./build/cocache-$package-${GITHUB_REF_NAME#v}.tgz" --access public; done
+          GH_TOKEN: ${{ secrets.GITHUB_TOKEN }}
+        run: |
+          changelog=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
+          gh release create "$GITHUB_REF_NAME" dist/cocache* dist/SHA256SUMS --repo "$GITHUB_REPOSITORY" \
+            --title "$GITHUB_REF_NAME" --notes "See the [changelog]($changelog). The image is \`$(cat image.txt)\`."

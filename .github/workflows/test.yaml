@@ -26,9 +26,9 @@ jobs:
       options: --init --security-opt seccomp=unconfined # Chromium's sandbox needs user namespaces
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0, persist-credentials: false }
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: { init-shell: none }
       - name: Own the checkout, as git requires
         run: chown -R root:root .
@@ -38,12 +38,12 @@ jobs:
           .ci/run setup
           echo "go=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
       - name: Keep the test user's modules, compiled packages and builds of releases
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: |
             /var/lib/cocache-ci/.cache
             /var/lib/cocache-ci/go/pkg/mod
-          key: ${{ matrix.stage }}-${{ steps.setup.outputs.go }}-${{ hashFiles('go.mod', 'go.sum', 'tests/support/released/COMMITS') }}
+          key: ${{ matrix.stage }}-${{ steps.setup.outputs.go }}-${{ hashFiles('go.mod', 'go.sum', '.ci/image/go.sum', 'tests/support/released/COMMITS') }}
           restore-keys: ${{ matrix.stage }}-${{ steps.setup.outputs.go }}-
       - name: Give the restored files to the test user
         run: chown -R cocache-ci:cocache-ci /var/lib/cocache-ci

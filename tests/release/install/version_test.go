@@ -28,7 +28,6 @@ func TestPublishedFilesNameTheVersion(t *testing.T) {
 		"docs/upgrading.md":                "(upgrading/" + version + ".md)",
 		"README.md":                        "This is version " + version,
 		"docs/guides/install.md":           "cocache_" + version + "_",
-		".goreleaser.yaml":                 "version_template: " + version + "\n",
 		"examples/deploy/chart/Chart.yaml": "version: " + version + "\nappVersion: \"" + version + "\"\n",
 	} {
 		if !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
@@ -44,7 +43,7 @@ func TestUsersBuildWithAPatchedGo(t *testing.T) {
 		t.Fatal("go.mod has no toolchain line")
 	}
 	for _, file := range []string{
-		"host/author/templates/go/go.mod.txt", "host/author/templates/go-process/go.mod.txt", "tests/bench/go.mod", "tests/tools/go.mod",
+		"host/author/templates/go/go.mod.txt", "host/author/templates/go-process/go.mod.txt", "tests/bench/go.mod", "tests/tools/go.mod", ".ci/image/go.mod",
 		"host/author/templates/go/README.md", "host/author/templates/go-process/README.md", "README.md", "docs/guides/install.md",
 	} {
 		if want := strings.TrimPrefix(strings.TrimSpace(toolchain), "toolchain go"); !strings.Contains(servicetest.ReadFile(t, filepath.Join("../../..", file)), want) {
