@@ -80,7 +80,8 @@ function respond(results: Result[]): u64 {
     const r = results[i];
     size += RESPONSE_RECORD + r.body.byteLength + tlvsSize(r);
   }
-  response = new ArrayBuffer(size);
+  const hasRoom = results.length == 1 && results[0].body.byteOffset == RESPONSE_RECORD && <u32>results[0].body.buffer.byteLength >= size;
+  response = hasRoom ? results[0].body.buffer : new ArrayBuffer(size); // see copiedValue
   let to = changetype<usize>(response);
   for (let i = 0; i < results.length; i++) to = writeAnswer(to, results[i]);
   return ((<u64>changetype<usize>(response)) << 32) | size;

@@ -270,9 +270,9 @@ export class SqlValue {
     return new SqlValue(VALUE_TEXT, bytes(value));
   }
 
-  /** A bytea parameter. */
+  /** A bytea parameter with a copy of the bytes. */
   static bytes(value: Uint8Array): SqlValue {
-    return new SqlValue(VALUE_BYTES, value);
+    return new SqlValue(VALUE_BYTES, value.slice());
   }
 
   /** An array parameter, as for "id = any($1)". */

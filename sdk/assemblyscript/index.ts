@@ -4,6 +4,7 @@
 // host, exports.ts what the host calls, abi.ts what both sides agree on.
 
 import {
+  RESPONSE_RECORD,
   STATUS_ABSENT,
   STATUS_ERROR,
   STATUS_NO_STORE,
@@ -156,13 +157,20 @@ export class Result {
   }
 }
 
-/** The key's value, encoded as the namespace's codec says: a string, a Uint8Array or an ArrayBuffer. */
+/** The key's value, encoded as the namespace's codec says: a string, a Uint8Array or an ArrayBuffer. It is copied. */
 export function value<T>(v: T): Result {
   if (isString<T>()) return new Result(STATUS_VALUE, bytes(changetype<string>(v)));
   if (idof<NonNullable<T>>() == idof<ArrayBuffer>())
-    return new Result(STATUS_VALUE, Uint8Array.wrap(changetype<ArrayBuffer>(v)));
-  if (idof<NonNullable<T>>() == idof<Uint8Array>()) return new Result(STATUS_VALUE, changetype<Uint8Array>(v));
+    return copiedValue(Uint8Array.wrap(changetype<ArrayBuffer>(v)));
+  if (idof<NonNullable<T>>() == idof<Uint8Array>()) return copiedValue(changetype<Uint8Array>(v));
   return ERROR("a value must be a string, a Uint8Array or an ArrayBuffer");
+}
+
+// The copy has room for its record's header and for tags, so that exports.ts need not copy it again.
+function copiedValue(v: Uint8Array): Result {
+  const body = Uint8Array.wrap(new ArrayBuffer(RESPONSE_RECORD + v.length + v.length / 32), RESPONSE_RECORD, v.length);
+  body.set(v);
+  return new Result(STATUS_VALUE, body);
 }
 
 /** An HTTP status, pairs of a header's name and value, and a body, whatever the namespace's codec is. */

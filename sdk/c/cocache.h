@@ -9,6 +9,9 @@
  * Memory from cocache_new lives until the call ends; there is no free. Static
  * variables live as long as the instance, of which there may be several. So does
  * memory from cocache_new in a constructor, which runs once per instance.
+ *
+ * No function keeps a pointer that you pass, so you can free or reuse its memory afterwards.
+ * A cocache_bytes is only a view, like a string_view.
  */
 #ifndef COCACHE_H
 #define COCACHE_H
@@ -170,8 +173,8 @@ typedef struct {
   uint8_t batch;             /* one key of several */
 } cocache_request;
 
-/* The result of a load, initially an empty value. The memory that its
- * fields point to must live until the call ends. */
+/* The result of a load, initially an empty value. It is read after cocache_handle returns, so
+ * assign bytes through cocache_copy: answer->content_type = cocache_copy(cocache_text(type)). */
 typedef struct {
   uint32_t status; /* one of the COCACHE_STATUS numbers */
   uint32_t ttl_ms; /* milliseconds or a COCACHE_TTL word; 0 is an error */
@@ -272,6 +275,13 @@ static inline void cocache_add(cocache_buffer *b, cocache_bytes more) {
   b->len += more.len;
 }
 
+/* cocache_copy returns a copy that lives until the call ends. It traps if memory is exhausted. */
+static inline cocache_bytes cocache_copy(cocache_bytes bytes) {
+  cocache_buffer copy = {0, 0, 0};
+  cocache_add(&copy, bytes);
+  return bytes.len ? cocache_slice(copy.ptr, copy.len) : cocache_text("");
+}
+
 /* cocache_get_setting returns a value from loader.settings, which is empty if it is not set. */
 static inline cocache_bytes cocache_get_setting(const char *name) {
   int32_t size = cocache_setting(name, cocache_len(name), NULL, 0);
@@ -282,9 +292,35 @@ static inline cocache_bytes cocache_get_setting(const char *name) {
   return cocache_slice(text, (uint32_t)size);
 }
 
+/* The frame that the host will read, and the answer that becomes its next record. */
+static cocache_buffer cocache_out;
+static const cocache_answer *cocache_out_answer;
+
+/* cocache_put_body allows the body to start at or after p, in the same memory. Programs without a
+ * C library may have no memmove. */
+static inline uint8_t *cocache_put_body(uint8_t *p, cocache_bytes body) {
+  uintptr_t distance = (uintptr_t)body.ptr - (uintptr_t)p;
+  if (distance < body.len) {
+    for (uint32_t i = 0; distance && i < body.len; i++) p[i] = body.ptr[i];
+  } else if (body.len) {
+    __builtin_memcpy(p, body.ptr, body.len);
+  }
+  return p;
+}
+
+/* cocache_value answers with a copy of the bytes, which overwrites the answer's earlier value.
+ * It traps if memory is exhausted. */
 static inline void cocache_value(cocache_answer *a, const void *ptr, uint32_t len) {
   a->status = COCACHE_STATUS_VALUE;
-  a->body = cocache_slice(ptr, len);
+  if (a != cocache_out_answer) {
+    a->body = cocache_copy(cocache_slice(ptr, len));
+    return;
+  }
+  /* The copy goes to its place in the frame, so it takes no further memory. The spare room is for tags. */
+  uint64_t size = COCACHE_RESPONSE_RECORD + (uint64_t)len;
+  if (!cocache_room(&cocache_out, size + len / 32) && !cocache_room(&cocache_out, size)) __builtin_trap();
+  uint8_t *place = cocache_out.ptr + cocache_out.len + COCACHE_RESPONSE_RECORD;
+  a->body = cocache_slice(cocache_put_body(place, cocache_slice(ptr, len)), len);
 }
 
 static inline void cocache_absent(cocache_answer *a) {
@@ -331,15 +367,15 @@ static inline void cocache_no_store(cocache_answer *a) {
  * try, 0 when that is not known. */
 static inline void cocache_retry(cocache_answer *a, const char *message, uint32_t after_ms) {
   a->status = COCACHE_STATUS_RETRY;
-  a->body = cocache_text(message);
+  a->body = cocache_copy(cocache_text(message));
   a->ttl_ms = after_ms ? after_ms : COCACHE_TTL_DEFAULT;
 }
 
 /* cocache_error reports a failure; code is a short error code for clients, or "". */
 static inline void cocache_error(cocache_answer *a, const char *code, const char *message) {
   a->status = COCACHE_STATUS_ERROR;
-  a->body = cocache_text(message);
-  a->code = cocache_text(code);
+  a->body = cocache_copy(cocache_text(message));
+  a->code = cocache_copy(cocache_text(code));
 }
 
 /* cocache_fail reports the COCACHE_ERR number of a host function. The host replaces these words by the cause. */
@@ -522,7 +558,7 @@ static inline int cocache_append(cocache_buffer *b, const cocache_answer *a) {
   p = cocache_put32(p, (uint32_t)(a->version >> 32));
   p = cocache_put32(p, a->body.len);
   p = cocache_put32(p, (uint32_t)tlvs);
-  if (a->body.len) __builtin_memcpy(p, a->body.ptr, a->body.len);
+  cocache_put_body(p, a->body);
   p = cocache_put_tlv(p + a->body.len, COCACHE_TLV_CONTENT_TYPE, a->content_type);
   p = cocache_put_tlv(p, COCACHE_TLV_ERROR_CODE, a->code);
   if (a->tags.len) __builtin_memcpy(p, a->tags.ptr, a->tags.len);
@@ -534,7 +570,8 @@ static inline int cocache_append(cocache_buffer *b, const cocache_answer *a) {
  * host wrote the request, so its numbers are not doubted; fields that a newer
  * host adds are stepped over. */
 static inline uint64_t cocache_answer_all(const uint8_t *frame) {
-  cocache_buffer out = {0, 0, 0};
+  cocache_buffer empty = {0, 0, 0};
+  cocache_out = empty;
   cocache_request r;
   const uint8_t *record = frame + (frame[0] | (uint32_t)frame[1] << 8);
   r.batch = frame[2] == COCACHE_KIND_LOAD_ALL;
@@ -546,14 +583,15 @@ static inline uint64_t cocache_answer_all(const uint8_t *frame) {
     a.ttl_ms = COCACHE_TTL_DEFAULT;
     r.key = cocache_slice(record + COCACHE_REQUEST_RECORD, cocache_get32(record + 4));
     r.previous_version = cocache_get64(record + 8);
+    cocache_out_answer = &a;
     cocache_handle(&r, &a);
 #ifdef COCACHE_HAS_LIBC
     fflush(stdout); /* or an unfinished line would be logged for the next key */
 #endif
-    if (!cocache_append(&out, &a)) return 0;
+    if (!cocache_append(&cocache_out, &a)) return 0;
     record += 4 + cocache_get32(record);
   }
-  return (uint64_t)(uintptr_t)out.ptr << 32 | out.len;
+  return (uint64_t)(uintptr_t)cocache_out.ptr << 32 | cocache_out.len;
 }
 
 COCACHE_EXPORT(cocache_abi_v1) void cocache_abi_v1(void) {}

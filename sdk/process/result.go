@@ -1,6 +1,7 @@
 package process
 
 import (
+	"slices"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -14,10 +15,9 @@ import (
 // Error; a zero Result is no answer and fails.
 type Result struct{ answer *loaderv1.Result }
 
-// Value is the key's value, encoded as the namespace's codec says. The bytes
-// must not be modified afterwards.
+// Value is the key's value, encoded as the namespace's codec says. It copies b.
 func Value(b []byte) Result {
-	return Result{&loaderv1.Result{Outcome: &loaderv1.Result_Value{Value: &loaderv1.Value{Data: b}}}}
+	return Result{&loaderv1.Result{Outcome: &loaderv1.Result_Value{Value: &loaderv1.Value{Data: slices.Clone(b)}}}}
 }
 
 // Absent says that the key does not exist.

@@ -76,6 +76,15 @@ func TestBatchContext(t *testing.T) {
 	}
 }
 
+func TestValueIsCopied(t *testing.T) {
+	buffer := []byte("right")
+	r := Value(buffer)
+	clear(buffer)
+	if got := r.answer.GetValue().GetData(); string(got) != "right" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestResult(t *testing.T) {
 	full := Value([]byte("v")).TTL(time.Minute).Version(7).ContentType("text/\xffplain").NoStore().answer.GetValue()
 	if full.Ttl.GetAfter().AsDuration() != time.Minute || full.Version != 7 || full.ContentType != "text/\uFFFDplain" || !full.NoStore {

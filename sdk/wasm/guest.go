@@ -65,8 +65,12 @@ func respond(answer func(r *abi.Request) []Result) uint64 {
 	if err != nil {
 		panic(err)
 	}
+	program.response = nil // not reused, because the handler may still have the Result that it belongs to
 	results := answer(r)
-	out := program.response[:0]
+	var out []byte
+	if len(results) == 1 {
+		out = results[0].record // so that a large value is not copied again
+	}
 	for _, result := range results {
 		if !result.made {
 			result = Error("", "the handler returned no result for this key")

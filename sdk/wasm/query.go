@@ -5,6 +5,7 @@ package wasm
 import (
 	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unsafe"
@@ -26,8 +27,8 @@ func Text(s string) SQLValue { return SQLValue{abi.ValueText, []byte(s)} }
 // Int returns an integer parameter.
 func Int(n int64) SQLValue { return SQLValue{abi.ValueInteger, strconv.AppendInt(nil, n, 10)} }
 
-// Bytes returns a bytea parameter.
-func Bytes(b []byte) SQLValue { return SQLValue{abi.ValueBytes, b} }
+// Bytes returns a bytea parameter with a copy of b.
+func Bytes(b []byte) SQLValue { return SQLValue{abi.ValueBytes, slices.Clone(b)} }
 
 // Array returns an array parameter, as for "id = any($1)".
 func Array(elements ...SQLValue) SQLValue { return SQLValue{abi.ValueArray, encodeValues(elements)} }

@@ -16,11 +16,13 @@ import (
 type Result struct {
 	answer abi.Answer
 	made   bool
+	record []byte // empty; its capacity holds Body at its place in a response of one answer
 }
 
-// Value is the key's value, encoded as the namespace's codec says.
+// Value is the key's value, encoded as the namespace's codec says. It copies b.
 func Value(b []byte) Result {
-	return Result{abi.Answer{Status: abi.StatusValue, TTLMS: abi.TTLDefault, Body: b}, true}
+	record := append(make([]byte, abi.ResponseRecord, abi.ResponseRecord+len(b)+len(b)/32), b...) // with room for tags
+	return Result{abi.Answer{Status: abi.StatusValue, TTLMS: abi.TTLDefault, Body: record[abi.ResponseRecord:]}, true, record[:0]}
 }
 
 // Respond answers with an HTTP status, header lines and a body, whatever the namespace's codec is.
@@ -30,18 +32,18 @@ func Respond(status int, header [][2]string, body []byte) Result {
 		// The host refuses a carriage return, so a line feed cannot start another header.
 		b = append(append(b, strings.ReplaceAll(h[0]+": "+h[1], "\n", "\r")...), '\n')
 	}
-	return Result{abi.Answer{Status: abi.StatusResponse, TTLMS: abi.TTLDefault, Body: append(append(b, '\n'), body...)}, true}
+	return Result{abi.Answer{Status: abi.StatusResponse, TTLMS: abi.TTLDefault, Body: append(append(b, '\n'), body...)}, true, nil}
 }
 
 // Absent says that the key does not exist.
 func Absent() Result {
-	return Result{abi.Answer{Status: abi.StatusAbsent, TTLMS: abi.TTLDefault}, true}
+	return Result{abi.Answer{Status: abi.StatusAbsent, TTLMS: abi.TTLDefault}, true, nil}
 }
 
 // Retry reports a temporary failure of the source; after is the minimum delay
 // before a retry, 0 when that is not known.
 func Retry(message string, after time.Duration) Result {
-	r := Result{abi.Answer{Status: abi.StatusRetry, TTLMS: abi.TTLDefault, Body: []byte(message)}, true}
+	r := Result{abi.Answer{Status: abi.StatusRetry, TTLMS: abi.TTLDefault, Body: []byte(message)}, true, nil}
 	if after > 0 {
 		r.answer.TTLMS = milliseconds(after)
 	}
@@ -51,7 +53,7 @@ func Retry(message string, after time.Duration) Result {
 // Error says that the load failed. The code is a short identifier for clients
 // and may be empty.
 func Error(code, message string) Result {
-	return Result{abi.Answer{Status: abi.StatusError, TTLMS: abi.TTLDefault, Body: []byte(message), Code: []byte(code)}, true}
+	return Result{abi.Answer{Status: abi.StatusError, TTLMS: abi.TTLDefault, Body: []byte(message), Code: []byte(code)}, true, nil}
 }
 
 // TTL sets how long the result may be cached. The host refuses less than a

@@ -67,6 +67,7 @@ export class Cocache {
     const { batchSize = 100, latest = false, after } = options
     if (!Array.isArray(keys)) throw new TypeError("keys must be an array")
     if (!Number.isInteger(batchSize) || batchSize < 1) throw new RangeError(`batchSize must be a positive integer, got ${batchSize}`)
+    keys = [...keys] // the caller may reuse its array before the values arrive
     const unique = [...new Set<string>(keys)]
     for (const key of unique) pathOf("keys", key) // rejects a bad key before any lease is taken
 

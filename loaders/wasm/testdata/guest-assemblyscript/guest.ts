@@ -55,7 +55,11 @@ function load(key: Uint8Array, ctx: Context): Result {
   if (slash < 0) return fixed(text(key), ctx);
   const verb = text(key.slice(0, slash));
   const rest = key.slice(slash + 1);
-  if (verb == "echo") return value(rest);
+  if (verb == "echo") {
+    const result = rest.length % 2 == 0 ? value(rest) : value(rest.buffer);
+    rest.fill(0); // the SDK has its own copy
+    return result;
+  }
   if (verb == "tags") return value("x").tags(text(rest).split(","));
   if (verb == "absent-tags") return absent().tags(text(rest).split(","));
   if (verb == "query") return select(text(rest));
@@ -142,10 +146,12 @@ function post(url: string): Result {
 }
 
 function select(sql: string): Result {
-  const blob = new Uint8Array(2);
-  blob[1] = 0xff;
+  const buffer = new Uint8Array(2);
+  buffer[1] = 0xff;
+  const blob = SqlValue.bytes(buffer);
+  buffer.fill(0);
   const array = SqlValue.array([SqlValue.text('a"b'), SqlValue.null()]);
-  const table = query("main", sql, [SqlValue.text("7"), SqlValue.null(), SqlValue.bytes(blob), array]);
+  const table = query("main", sql, [SqlValue.text("7"), SqlValue.null(), blob, array]);
   const e = table.error;
   if (e) return failure(e);
   let out = bytes(table.columns().join(" ") + " ");

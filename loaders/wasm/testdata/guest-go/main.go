@@ -44,7 +44,9 @@ func load(key []byte, c *guest.Context) guest.Result {
 	verb, rest, _ := strings.Cut(string(key), "/")
 	switch verb {
 	case "echo":
-		return guest.Value([]byte(rest))
+		buffer := []byte(rest)
+		defer clear(buffer) // the SDK has its own copy
+		return guest.Value(buffer)
 	case "respond":
 		result := guest.Respond(418, [][2]string{{"x-word", rest}, {"connection", "close"}}, []byte("tea\n\npot"))
 		if rest == "once" {
@@ -228,7 +230,10 @@ func post(url string) guest.Result {
 
 func query(sql string) guest.Result {
 	null := guest.SQLValue{}
-	table, err := guest.Query("main", sql, guest.Int(7), null, guest.Bytes([]byte{0, 0xff}), guest.Array(guest.Text(`a"b`), null))
+	buffer := []byte{0, 0xff}
+	blob := guest.Bytes(buffer)
+	clear(buffer)
+	table, err := guest.Query("main", sql, guest.Int(7), null, blob, guest.Array(guest.Text(`a"b`), null))
 	if err != nil {
 		return guest.Failure(err)
 	}

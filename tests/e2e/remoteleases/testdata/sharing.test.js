@@ -157,7 +157,10 @@ test("many keys are loaded in batches, and then read in one request", async (t) 
   assert.deepEqual(await client.getOrLoadMany(keys, noLoad, { latest: true }), expected)
 
   const { mock } = t.mock.method(globalThis, "fetch")
-  assert.deepEqual(await client.getOrLoadMany(keys, noLoad), expected)
+  const reused = [...keys]
+  const values = client.getOrLoadMany(reused, noLoad)
+  reused.reverse()
+  assert.deepEqual(await values, expected)
   assert.deepEqual(await client.getOrLoadMany([], noLoad), [])
   assert.equal(mock.callCount(), 1)
 })
