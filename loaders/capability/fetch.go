@@ -69,6 +69,7 @@ type FetchConfig struct {
 	// GuestLog receives the warnings that the loader's author can act on. Nil means Log.
 	GuestLog *slog.Logger
 	// UnderPlan makes errors name the remedies of a tenant that is managed through the admin API.
+	// They then have no IP addresses, which only Log gets.
 	UnderPlan bool
 	// Stub, if set, answers every request in place of the network, whatever its origin.
 	Stub http.RoundTripper
@@ -187,8 +188,11 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if f.pool.proxy, err = newProxy(c.Proxy, f.judge); err != nil {
 		return nil, fmt.Errorf("read loader.fetch.proxy: %w", err)
 	}
+	if c.UnderPlan {
+		f.pool.filter = &addressFilter{log: c.Log}
+	}
 	if f.pool.proxy != nil {
-		f.pool.proxy.underPlan = c.UnderPlan
+		f.pool.proxy.filter = f.pool.filter
 	}
 	if err := f.openTokenSources(c); err != nil {
 		return nil, err

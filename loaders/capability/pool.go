@@ -53,6 +53,7 @@ type pool struct {
 
 	tenant  Tenant
 	traffic traffic
+	filter  *addressFilter // nil unless a tenant sees the errors
 
 	mu        sync.Mutex
 	current   *generation // guarded by mu; nil until needed
@@ -80,7 +81,7 @@ type generation struct {
 
 func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transport {
 	t := &http.Transport{
-		DialContext: p.dial, TLSClientConfig: config.Clone(), TLSHandshakeTimeout: dialTimeout,
+		DialContext: p.filter.dial(p.dial), TLSClientConfig: config.Clone(), TLSHandshakeTimeout: dialTimeout,
 		MaxIdleConns: maxIdleConns, MaxIdleConnsPerHost: maxIdleConns, IdleConnTimeout: idle,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
 		MaxResponseHeaderBytes: maxHeaderBytes, DisableCompression: true, ExpectContinueTimeout: continueTimeout,
@@ -92,7 +93,7 @@ func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transp
 	if p.proxy != nil {
 		p.proxy.configure(t)
 	}
-	t.DialContext = p.tenant.limit(p.traffic.count(t.DialContext))
+	t.DialContext = p.tenant.limit(p.traffic.count(t.DialContext, p.filter))
 	return t
 }
 

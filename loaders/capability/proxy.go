@@ -35,7 +35,7 @@ type proxy struct {
 	remoteDNS bool
 	resolver  *net.Resolver
 	check     func(netip.Addr) error
-	underPlan bool // see FetchConfig.UnderPlan
+	filter    *addressFilter // nil unless a tenant sees the errors
 }
 
 // CheckProxy validates a value for FetchProxy.URL.
@@ -99,7 +99,8 @@ func (p *proxy) configure(t *http.Transport) {
 	direct := t.DialContext
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if address == p.url.Host {
-			return (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
+			conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
+			return conn, p.filter.dialError(ctx, "the egress proxy", err)
 		}
 		return direct(ctx, network, address)
 	}
@@ -112,12 +113,16 @@ func (p *proxy) configure(t *http.Transport) {
 }
 
 func (p *proxy) refusal(status int) error {
-	return fmt.Errorf("proxy %s refused the request with %d %s; %scheck loader.fetch.proxy", p.url.Host, status, http.StatusText(status), p.owner())
+	name := "proxy " + p.url.Host
+	if p.filter != nil {
+		name = "the egress proxy"
+	}
+	return fmt.Errorf("%s refused the request with %d %s; %scheck loader.fetch.proxy", name, status, http.StatusText(status), p.owner())
 }
 
 // owner precedes advice on the proxy's settings, which a tenant cannot change.
 func (p *proxy) owner() string {
-	if p.underPlan {
+	if p.filter != nil {
 		return "ask the operator to "
 	}
 	return ""
@@ -133,11 +138,11 @@ func (p *proxy) checkHost(ctx context.Context, host string) error {
 	}
 	addrs, err := p.resolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return fmt.Errorf("%w; %sset loader.fetch.proxy.remote-dns if only the proxy can resolve this name", err, p.owner())
+		return fmt.Errorf("%w; %sset loader.fetch.proxy.remote-dns if only the proxy can resolve this name", p.filter.dialError(ctx, host, err), p.owner())
 	}
 	for _, addr := range addrs {
 		if err := p.check(addr); err != nil {
-			return err
+			return p.filter.dialError(ctx, host, err)
 		}
 	}
 	return nil

@@ -13,14 +13,14 @@ import (
 // traffic counts the bytes on a Fetcher's connections, including headers and TLS.
 type traffic struct{ sent, received atomic.Uint64 }
 
-// count returns a dialFunc whose connections add to t.
-func (t *traffic) count(dial dialFunc) dialFunc {
+// count returns a dialFunc whose connections add to t, and pass their errors through filter.
+func (t *traffic) count(dial dialFunc, filter *addressFilter) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
-		return &countedConn{Conn: conn, direct: rawsocket.Direct(conn), traffic: t}, nil
+		return &countedConn{Conn: conn, direct: rawsocket.Direct(conn), traffic: t, filter: filter}, nil
 	}
 }
 
@@ -28,6 +28,7 @@ type countedConn struct {
 	net.Conn
 	direct  io.ReadWriter // of Conn
 	traffic *traffic
+	filter  *addressFilter
 	head    pendingHead
 }
 
@@ -51,13 +52,13 @@ func (c *countedConn) Read(b []byte) (int, error) {
 	n, err := c.direct.Read(b)
 	c.head.add(n)
 	c.traffic.received.Add(uint64(n))
-	return n, err
+	return n, c.filter.socketError(err)
 }
 
 func (c *countedConn) Write(b []byte) (int, error) {
 	n, err := c.direct.Write(b)
 	c.traffic.sent.Add(uint64(n))
-	return n, err
+	return n, c.filter.socketError(err)
 }
 
 // Traffic returns the bytes that f has exchanged with origins and its proxy. f may be nil.
