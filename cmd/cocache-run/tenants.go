@@ -16,7 +16,7 @@ type tenantCommands struct {
 	Apply    tenantApply    `cmd:"" help:"Create or replace a tenant from a YAML or JSON file, and wait until every instance serves it."`
 	ApplyAll tenantApplyAll `cmd:"" help:"Apply or compare every definition in a directory, and list the tenants without a file. It deletes no tenant."`
 	List     tenantList     `cmd:"" help:"List the tenants."`
-	Get      tenantGet      `cmd:"" help:"Print a tenant's definition, tokens and rollout as JSON, which apply accepts."`
+	Get      tenantGet      `cmd:"" help:"Print a tenant's definition, tokens and rollout, and its plan's limits and grants, as JSON, which apply accepts."`
 	Usage    tenantUsage    `cmd:"" help:"Show the reads, hits, loads, CPU time, egress and storage of one tenant or of all, on all instances. The operator also sees deleted tenants."`
 	Suspend  tenantSuspend  `cmd:"" help:"Refuse a tenant's clients, and keep its data, tokens and code. Invalidations of its caches still apply."`
 	Resume   tenantResume   `cmd:"" help:"End a tenant's suspension."`

@@ -292,7 +292,8 @@ metrics:                                     # Prometheus metrics
         # database-connections: 16
         # origin-connections: 1024           # maximum connections of the tenant's loaders to origins, on each instance
       # allow:                               # what tenants may use; {tenant} stands for the tenant's name
-        # http: ["https://*.example.com"]    # origins as scheme://host[:port]; the first label of the host may be *
+        ## origins as scheme://host[:port]; the first label of the host may be *, and https://* grants every public HTTPS origin
+        # http: ["https://*.example.com"]
         # networks: [10.0.0.0/8]             # private networks (CIDR) that those origins may resolve to
         # databases: [main]                  # names of databases
         ## tables whose invalidate-on rules may reveal rows that row-level security hides

@@ -55,6 +55,9 @@ func (c *call) authorize(scope tenant.Scope, allNamespaces bool) *problem.Proble
 		refused = &problem.Problem{Status: http.StatusForbidden, Code: "forbidden",
 			Detail: "the HTTP listener serves this only to a tenant's own token; the operator's tokens need the admin listener"}
 	}
+	if refused == nil && c.op.tenantWrites && c.client.Token().Tenant != "" && !c.client.Token().May(scope) {
+		scope = tenant.Write
+	}
 	if refused == nil {
 		refused = c.client.Authorize(scope)
 	}

@@ -30,6 +30,9 @@ type operation struct {
 	status int  // of it
 	long   bool // it grows with the namespaces, and is sent compressed to who takes that
 
+	// tenantWrites lets a tenant's token use the write scope in place of scope, as on the data API.
+	tenantWrites bool
+
 	// These only add to the OpenAPI document.
 	yaml     bool        // the body may also be YAML
 	headers  []string    // of the request
@@ -146,12 +149,12 @@ func routes() map[place]methods {
 				"follow within a second. Requires Redis, and a token for all namespaces. The command is `invalidate-all --all-namespaces`."}),
 		aNamespace + "/clear-local": do(http.MethodPost, operation{name: "admin-clear-local", run: (*call).clearLocal,
 			does: "Clear the namespace's memory (L2) on this instance only."}),
-		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", kind: account.Invalidation, run: (*call).invalidateAll, gives: Invalidated{}, position: true,
+		aNamespace + "/invalidate-all": do(http.MethodPost, operation{name: "admin-invalidate-all", kind: account.Invalidation, tenantWrites: true, run: (*call).invalidateAll, gives: Invalidated{}, position: true,
 			does: "Invalidate every entry of a cache, in Redis and on all instances. Not allowed on stores. With a tenant's " +
-				"token, it counts toward `limits.max-scans-per-minute`. The command is `invalidate-all`."}),
-		aKey + "/invalidate": do(http.MethodPost, operation{name: "admin-invalidate", kind: account.Invalidation, run: withFleet((*call).invalidateKey), gives: keyInvalidation{}, position: true,
-			does: "Invalidate one key of a cache, in Redis and on all instances. Not allowed on stores. The command is " +
-				"`invalidate`."}),
+				"token, the write scope is enough, and it counts toward `limits.max-scans-per-minute`. The command is `invalidate-all`."}),
+		aKey + "/invalidate": do(http.MethodPost, operation{name: "admin-invalidate", kind: account.Invalidation, tenantWrites: true, run: withFleet((*call).invalidateKey), gives: keyInvalidation{}, position: true,
+			does: "Invalidate one key of a cache, in Redis and on all instances. Not allowed on stores. With a tenant's " +
+				"token, the write scope is enough. The command is `invalidate`."}),
 		aNamespace + "/rollback": {http.MethodPost: {name: "admin-rollback", scope: tenant.Deploy, params: []string{"version", "invalidate"},
 			run: withFleet((*call).rollback), gives: deploy.Deployment{}, status: http.StatusCreated,
 			does: "Deploy the code of an earlier `version` again. Version 0 is the configured loader. `invalidate` discards " +

@@ -59,7 +59,7 @@ func tenantRoutes() map[place]methods {
 			"none, this requires `force`."})
 	add(aTenant, http.MethodGet, http.StatusOK, operation{name: "admin-tenant", run: (*call).getTenant, gives: tenants.Tenant{},
 		does: "Get a tenant's definition as it was written, the names of its tokens and secrets, and its `rollout`, " +
-			"with an `ETag`. The response can be edited and sent back."})
+			"with an `ETag`. `x-plan` has the `limits`, `max` and `allow` of its plan. The response can be edited and sent back."})
 	add(aTenant, http.MethodPut, http.StatusOK, operation{name: "admin-put-tenant", params: []string{"dry-run", "drop-stores"}, run: (*call).putTenant,
 		takes: tenants.Definition{}, yaml: true, headers: []string{"If-Match", "If-None-Match"}, gives: tenants.Applied{}, also: map[int]any{http.StatusCreated: tenants.Applied{}},
 		does: "Create or replace a tenant. The response has `changed` and `warnings`. An existing tenant may omit " +

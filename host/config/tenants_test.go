@@ -107,6 +107,24 @@ func TestOnlyAnOriginThatThePlanNamesMayBePrivate(t *testing.T) {
 	}
 }
 
+func TestGrantOfPublicOriginsOpensNoPrivateNetwork(t *testing.T) {
+	t.Parallel()
+	own, err := readUnder(t, `{ allow: { http: ["HTTPS://*:443", "https://named.invalid"], networks: [] } }`,
+		`namespaces: {a: {loader: {http: {origin: "https://named.invalid"}}}, b: {loader: {http: {origin: "https://other.invalid/"}}}}`, true)
+	if err != nil || !own.Namespaces[0].Loader.OriginGranted || own.Namespaces[1].Loader.OriginGranted {
+		t.Errorf("got %+v, %v", own, err)
+	}
+}
+
+// Go's lower case of İ is i, but a loader would dial another host.
+func TestOriginThatOnlyLooksGrantedIsRefused(t *testing.T) {
+	t.Parallel()
+	_, err := readUnder(t, `{ allow: { http: "https://api.invalid" } }`, `namespaces: {a: {loader: {http: {origin: "https://apİ.invalid"}}}}`, true)
+	if err == nil || !strings.Contains(err.Error(), plan.NotGranted) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestInvalidPlans(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
@@ -120,6 +138,12 @@ func TestInvalidPlans(t *testing.T) {
 		"{ allow: { databases: main } }":                             "unknown database",
 		"{ allow: { hosts: 'https://a.example.com' } }":              "is not a host name",
 		"{ allow: { http: a.example.com } }":                         "is not an origin",
+
+		"{ allow: { http: 'http://*' } }":                                                               "a wildcard must be the whole first label",
+		"{ allow: { http: 'https://*:8443' } }":                                                         "a wildcard must be the whole first label",
+		"{ defaults: { loader: { allow: { http: 'https://*' } } } }":                                    "a wildcard must be the whole first label",
+		"{ allow: { http: 'https://*', networks: 10.0.0.0/8 } }":                                        "networks: cannot be combined with https://*",
+		"{ allow: { http: 'https://*' }, defaults: { loader: { allow: { networks: [10.0.0.0/8] } } } }": "networks: cannot be combined with https://*",
 	} {
 		if _, err := loadPlan(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)

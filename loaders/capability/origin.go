@@ -69,6 +69,13 @@ func CheckOrigin(text string) error {
 	return err
 }
 
+// SplitOrigin returns the parts by which a Fetcher compares such an origin. The host is in lower
+// case and in punycode, without escapes, and the port is never empty.
+func SplitOrigin(text string) (scheme, host, port string, _ error) {
+	o, err := parseOrigin(text)
+	return o.scheme, o.host, o.port, err
+}
+
 // AllowsOrigin reports whether a list like FetchConfig.Origins has an origin. An invalid one matches nothing.
 func AllowsOrigin(list []string, text string) bool {
 	allowed, _ := parseOrigins(list)

@@ -105,7 +105,9 @@ declare namespace Api {
   interface UsageReport extends Usage { since?: string, storageMeasured?: string, namespaces: Record<string, Usage> }
   interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], suspended?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage, storedBytes?: number }
   interface TenantPage { tenants: TenantSummary[], total: number, next?: string }
+  interface PlanSummary { isolation: string, "code-from": string, limits: Record<string, number>, max: Record<string, unknown>, allow: Record<string, unknown> }
   interface Tenant {
+    "x-plan"?: PlanSummary
     plan?: string, version?: number, updated?: string, updatedBy?: string, suspended?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[]
     namespaces?: Record<string, unknown>, routes?: Route | Route[]
     tokens: { name: string, scopes: string[], namespaces?: string[], expires?: string }[]

@@ -75,6 +75,7 @@ func TestTenantPage(t *testing.T) {
 
 	t.Run("owner", s.owner)
 	t.Run("observer", s.observer)
+	t.Run("writer", s.writer)
 	t.Run("values do not run", s.valuesDoNotRun)
 	t.Run("names", s.names)
 	t.Run("many routes", s.manyRoutes)
@@ -166,6 +167,21 @@ func (s *tenantSite) observer(t *testing.T) {
 	p.enter("#lookup input", "a")
 	p.shows("#lookup", "Next read")
 	p.counts("main button:not(.periods *)", 1) // Look up
+}
+
+func (s *tenantSite) writer(t *testing.T) {
+	p := s.signIn(t, s.issue(t, "shop", "writer", `"observe", "write", "manage"`))
+	p.visit("#/tenants", "shop")
+	p.shows("#plan", "*.example.com", "admin-requests-per-second", "1000", "no limit", "storage.max-bytes", "256MiB")
+	p.isReadable()
+	p.visit("#/namespaces/reviews", "reviews")
+	p.counts(".heading button", 1) // without Clear memory
+	p.enter("#lookup input", "a")
+	for _, action := range [][3]string{{"Invalidate key", "Invalidate", "key invalidated"}, {"Invalidate all", "Invalidate all", "keys invalidated"}} {
+		p.activate(action[0])
+		p.activate(action[1])
+		p.shows(".notices", action[2])
+	}
 }
 
 func (s *tenantSite) valuesDoNotRun(t *testing.T) {

@@ -26,10 +26,11 @@ func (p *Plan) Reserved(tenant string) (claims []ownership.Claim) {
 }
 
 // Shared returns the databases and origins that every tenant of the plan may use, through a grant or a default.
+// The grant of public origins is not among them, because it leaves out what is reserved.
 func (p *Plan) Shared() (names []ownership.Name) {
 	add := func(g *grant, field string) {
 		for _, pattern := range g.patterns(p) {
-			if !strings.Contains(pattern, placeholder) {
+			if !strings.Contains(pattern, placeholder) && pattern != publicOrigins {
 				names = append(names, g.kind.Name(pattern))
 			}
 		}

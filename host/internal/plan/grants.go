@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -22,6 +23,9 @@ var (
 )
 
 func originPattern(text string) (string, error) {
+	if isPublicOrigins(text) {
+		return publicOrigins, nil
+	}
 	return text, capability.CheckOrigin(strings.ReplaceAll(text, placeholder, "tenant"))
 }
 
@@ -50,6 +54,14 @@ func forTenant(pattern, tenant string) string {
 	return strings.ReplaceAll(pattern, placeholder, tenant)
 }
 
+// of returns a plan's patterns with the tenant's name.
+func (g *grant) of(p *Plan, tenant string) (patterns []string) {
+	for _, pattern := range g.patterns(p) {
+		patterns = append(patterns, forTenant(pattern, tenant))
+	}
+	return patterns
+}
+
 // NotGranted is part of every error or warning about a missing grant.
 const NotGranted = "does not grant"
 
@@ -60,19 +72,26 @@ func (g *grant) check(r *field.Reader, p *Plan, tenant string, n *document.Node)
 		if n.Kind != document.Scalar || slices.ContainsFunc(patterns, func(pattern string) bool { return g.admits(pattern, tenant, n.Text) }) {
 			return
 		}
-		granted := "none"
-		if len(patterns) > 0 {
-			granted = forTenant(strings.Join(patterns, ", "), tenant)
+		granted := cmp.Or(strings.Join(g.of(p, tenant), ", "), "none")
+		if g.kind == ownership.Origin && p.grantsPublicOrigins() {
+			reason := p.refusePublic(n.Text)
+			if reason == nil {
+				return
+			}
+			granted += ", but " + reason.Error()
 		}
 		r.Fail(n, "plan %s %s this %s; it grants %s", p.Name, NotGranted, g.kind, granted)
 	})
 }
 
-// admitsOrigin compares texts, so an unusual spelling of a granted origin is refused.
+// admitsOrigin compares texts, so an unusual spelling of a granted origin is refused. The loaders must
+// agree, because a letter such as İ has another lower case in a host name. It admits nothing for publicOrigins.
 func admitsOrigin(pattern, tenant, origin string) bool {
+	granted := forTenant(pattern, tenant)
 	scheme, address := splitOrigin(origin)
-	grantedScheme, grantedAddress := splitOrigin(forTenant(pattern, tenant))
-	return scheme == grantedScheme && (address == grantedAddress || isBelow(address, grantedAddress))
+	grantedScheme, grantedAddress := splitOrigin(granted)
+	return scheme == grantedScheme && (address == grantedAddress || isBelow(address, grantedAddress)) &&
+		capability.AllowsOrigin([]string{granted}, strings.TrimSuffix(origin, "/"))
 }
 
 // NamesOrigin reports whether the operator has named this very origin, rather than a pattern that

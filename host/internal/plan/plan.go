@@ -36,6 +36,7 @@ type Plan struct {
 	Networks  []netip.Prefix
 
 	origins, databases, hosts []string // may contain placeholder
+	reservedDomains           []string // see ReservedDomains
 	rowSecurityTables         []string
 	purge                     bool
 	codeFrom                  string
@@ -93,7 +94,9 @@ func (s *Settings) fields(namespaceFields func() field.Section) field.Section {
 				access.Names.Check(r, e)
 				s.Plans[e.Name] = New(e.Name)
 				r.Section(e.Value, s.Plans[e.Name].fields(namespaceFields))
+				s.Plans[e.Name].checkPublicOrigins(r, e.Value)
 			}
+			s.reserveDomains()
 		},
 		Entries: func() (all field.Section) {
 			for _, name := range s.Names() {
@@ -108,7 +111,6 @@ func (s *Settings) fields(namespaceFields func() field.Section) field.Section {
 }
 
 func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
-	limits := &p.Limits
 	return field.Section{
 		{Name: "isolation", Doc: "whether scripts share sandboxed workers with other tenants", Value: field.OneOf(&p.Isolation, "shared", "process")},
 		{Name: "code-from", Doc: "jwt accepts code only from JWTs whose rule names the tenant, and refuses inline scripts", Example: "jwt",
@@ -117,21 +119,9 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 			Value: subtree(&p.defaults, namespaceFields, checkDefaults)},
 		{Name: "max", Doc: "maximums of the numbers, sizes and durations in the tenants' namespaces",
 			Value: subtree(&p.maximums, namespaceFields, checkMaximums)},
-		{Name: "limits", Doc: "limits of each tenant", Value: field.Nested(field.Section{
-			{Name: "namespaces", Doc: "maximum number of namespaces", Value: field.Count(&limits.Namespaces, 1)},
-			{Name: "routes", Doc: "maximum number of routes", Value: field.Count(&limits.Routes, 0)},
-			{Name: "rules", Doc: "maximum number of invalidate-on rules", Value: field.Count(&limits.Rules, 0)},
-			{Name: "tokens", Doc: "maximum number of unexpired tokens", Value: field.Count(&limits.Tokens, 0)},
-			{Name: "secrets", Doc: "maximum number of secrets", Value: field.Count(&limits.Secrets, 0)},
-			{Name: "changes-per-minute", Doc: "maximum changes by the tenant itself, except revocations and deletions", Value: field.Count(&limits.ChangesPerMinute, 1)},
-			{Name: "keys-per-second", Doc: "maximum keys per second in all of the tenant's namespaces, on each instance; 0 means no limit", Value: field.Count(&limits.KeysPerSecond, 0)},
-			{Name: "admin-requests-per-second", Doc: "maximum requests per second that name no key, on each instance", Value: field.Count(&limits.AdminRequestsPerSecond, 1)},
-			{Name: "connections", Doc: "maximum running requests, streams and Redis connections, on each listener of each instance", Value: field.Count(&limits.Connections, 1)},
-			{Name: "database-connections", Doc: "maximum connections of the tenant's loaders to databases, on each instance", Value: field.Count(&limits.DatabaseConnections, 1)},
-			{Name: "origin-connections", Doc: "maximum connections of the tenant's loaders to origins, on each instance", Value: field.Count(&limits.OriginConnections, 1)},
-		})},
+		{Name: "limits", Doc: "limits of each tenant", Value: field.Nested(p.Limits.fields())},
 		{Name: "allow", Doc: "what tenants may use; {tenant} stands for the tenant's name", Value: field.Nested(field.Section{
-			{Name: "http", Doc: "origins as scheme://host[:port]; the first label of the host may be *", Example: "https://*.example.com",
+			{Name: "http", Doc: "origins as scheme://host[:port]; the first label of the host may be *, and https://* grants every public HTTPS origin", Example: "https://*.example.com",
 				Value: field.Texts(&p.origins, field.AnyText, originPattern)},
 			{Name: "networks", Doc: "private networks (CIDR) that those origins may resolve to", Example: "10.0.0.0/8", Value: endpoint.Networks(&p.Networks)},
 			{Name: "databases", Doc: "names of databases", Example: "main", Value: field.Texts(&p.databases, field.AnyText, nil)},
@@ -140,6 +130,22 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 			{Name: "hosts", Doc: "host names of routes; the first label may be *", Example: "{tenant}.example.com", Value: field.Texts(&p.hosts, field.AnyText, hostPattern)},
 			{Name: "purge", Doc: "let routes accept PURGE, which trusts client addresses instead of a token", Example: "true", Value: field.Unless(&p.purge, field.Switch(&p.purge))},
 		})},
+	}
+}
+
+func (limits *Limits) fields() field.Section {
+	return field.Section{
+		{Name: "namespaces", Doc: "maximum number of namespaces", Value: field.Count(&limits.Namespaces, 1)},
+		{Name: "routes", Doc: "maximum number of routes", Value: field.Count(&limits.Routes, 0)},
+		{Name: "rules", Doc: "maximum number of invalidate-on rules", Value: field.Count(&limits.Rules, 0)},
+		{Name: "tokens", Doc: "maximum number of unexpired tokens", Value: field.Count(&limits.Tokens, 0)},
+		{Name: "secrets", Doc: "maximum number of secrets", Value: field.Count(&limits.Secrets, 0)},
+		{Name: "changes-per-minute", Doc: "maximum changes by the tenant itself, except revocations and deletions", Value: field.Count(&limits.ChangesPerMinute, 1)},
+		{Name: "keys-per-second", Doc: "maximum keys per second in all of the tenant's namespaces, on each instance; 0 means no limit", Value: field.Count(&limits.KeysPerSecond, 0)},
+		{Name: "admin-requests-per-second", Doc: "maximum requests per second that name no key, on each instance", Value: field.Count(&limits.AdminRequestsPerSecond, 1)},
+		{Name: "connections", Doc: "maximum running requests, streams and Redis connections, on each listener of each instance", Value: field.Count(&limits.Connections, 1)},
+		{Name: "database-connections", Doc: "maximum connections of the tenant's loaders to databases, on each instance", Value: field.Count(&limits.DatabaseConnections, 1)},
+		{Name: "origin-connections", Doc: "maximum connections of the tenant's loaders to origins, on each instance", Value: field.Count(&limits.OriginConnections, 1)},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/region/mirror"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/problem"
@@ -23,6 +24,10 @@ type Tenant struct {
 	Name string `json:"name"`
 	ID   string `json:"id,omitempty"`
 	Definition
+	// PlanSummary is set only by Get. Every release ignores a field with x- in a definition, so
+	// the response can also be sent back to an instance that does not know it.
+	PlanSummary *plan.Summary `json:"x-plan,omitempty"`
+
 	Version   int       `json:"version,omitempty"` // of the definition
 	ETag      string    `json:"etag,omitempty"`
 	Created   time.Time `json:"created,omitzero"`

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/access"
+	"github.com/cocache/cocache/host/internal/plan"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
 	"github.com/cocache/cocache/host/problem"
@@ -87,6 +88,7 @@ func (m *Manager) Get(ctx context.Context, c Caller, name string) (Tenant, *prob
 	r := e.Record()
 	t := describe(r)
 	if !r.Deleted {
+		t.PlanSummary = plan.Summarize(m.catalog.Config().Tenants.Plans[r.Plan], r.Name)
 		t.Errors, t.Warnings = m.catalog.Misfits(e)
 		t.Overlaps = m.overlaps(ctx, c, r)
 		m.addLastUses(ctx, &t, r)

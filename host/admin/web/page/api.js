@@ -127,6 +127,6 @@ export const namespacePath = (name) => `namespaces/${encodeURIComponent(name)}`
 /**
  * Whether to offer what needs a scope. Only a tenant's scopes are known; an operator is asked for another token.
  * @param {Api.Fleet} fleet
- * @param {"admin" | "manage" | "deploy"} scope
+ * @param {"admin" | "manage" | "deploy" | "write"} scope
  */
 export const may = ({ scopes }, scope) => !scopes || scopes.includes(scope) || (scope === "manage" && scopes.includes("admin"))

@@ -32,12 +32,13 @@ export function namespaceView({ fleet }, name) {
   const totals = fleet.namespaces.find((n) => n.name === name) ?? { name, type: state.type, traffic: IDLE }
   const isCache = state.type.endsWith("cache")
   const isJoin = state.type === "join"
+  const mayInvalidate = isCache && (may(fleet, "write") || may(fleet, "admin"))
   const tenant = name.includes("/") && name.split("/")[0]
   const { left = "", right = "", loader } = state.policy ?? {}
   const sibling = (/** @type {string} */ other) => namespaceLink(tenant ? `${tenant}/${other.split(/[/~]/).at(-1)}` : other)
   return [
     heading(name, [[state.type, state.codec, state.loader?.engine && `${state.loader.engine} loader`].filter(Boolean).join(" · "), ...(tenant ? [" · tenant ", tenantLink(tenant)] : [])],
-      may(fleet, "admin") && [!isJoin && clearButton(name, fleet.instance), isCache && invalidateButton(name)]),
+      [!isJoin && may(fleet, "admin") && clearButton(name, fleet.instance), mayInvalidate && invalidateButton(name)]),
     h("div", { id: "attention", class: "columns" }, namespaceProblemsCard(state.loader ? withLoggedError(totals) : totals), figuresCard(name)),
     isJoin && h("p", { id: "join", class: "card note" }, "This namespace joins ", sibling(left), " and ", sibling(right), ". It stores no data, and its reads count in those two."),
     (!isJoin || routeResponses(totals.traffic) > 0) && trafficTiles(totals.traffic),
@@ -46,7 +47,7 @@ export function namespaceView({ fleet }, name) {
     h("div", { id: "details", class: "columns" },
       h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name, may(fleet, "deploy")), notCachedCard(state), state.loader && logsCard(name),
         isCache && invalidationsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
-      h("div", { class: "stack" }, !isJoin && lookupCard(name, isCache && may(fleet, "admin")), isCache && keysCard(name), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
+      h("div", { class: "stack" }, !isJoin && lookupCard(name, mayInvalidate), isCache && keysCard(name), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
         h("details", { id: "settings", class: "card" }, h("summary", {}, "Effective configuration"), facts(flatten(state.policy))))),
   ]
 }

@@ -4,7 +4,7 @@ import { setQuery } from "./address.js"
 import { get } from "./api.js"
 import { changeToken } from "./dialogs.js"
 import { h, valueOf } from "./dom.js"
-import { UNKNOWN, bytes, count, duration, faultText, latency, plural, timestamp } from "./format.js"
+import { UNKNOWN, bytes, count, duration, faultText, flatten, latency, plural, timestamp } from "./format.js"
 import { largestTenantsCard } from "./memory.js"
 import { findingList } from "./problems.js"
 import { routesTable } from "./routes.js"
@@ -128,5 +128,15 @@ export function tenantView({ fleet }, name) {
         ["In effect on", `${instances.filter((i) => i.current).length} of ${plural(instances.length, "instance")}`],
         ["Secrets", tenant.secrets.map((secret) => secret.name).join(", ") || "none"],
       ]))),
+    tenant["x-plan"] && planCards(tenant["x-plan"]),
   ]
+}
+
+/** @param {Api.PlanSummary} plan */
+function planCards({ limits, max, allow, ...code }) {
+  return h("div", { id: "plan", class: "columns" },
+    h("div", { class: "stack" },
+      card({ id: "plan-grants", title: "Grants of the plan" }, facts(flatten({ allow, ...code }))),
+      card({ id: "plan-limits", title: "Limits of the tenant" }, facts(flatten({ ...limits, "keys-per-second": limits["keys-per-second"] || "no limit" })))),
+    card({ id: "plan-maximums", title: "Maximums of each namespace" }, facts(flatten(max))))
 }

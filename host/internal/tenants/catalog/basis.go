@@ -11,6 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/effective"
+	"github.com/cocache/cocache/host/internal/plan"
 )
 
 // basis has digests of the parts of a configuration under which definitions are read. They cover no secret.
@@ -43,6 +44,9 @@ func basisOf(cfg *config.Config) *basis {
 	b := &basis{of: weak.Make(cfg), all: digestOf(plans, common), byPlan: map[string]string{}, plans: map[string]string{}}
 	b.databases = digestOf(fieldOf(sections, "databases"), nil)
 	for _, p := range plans.Fields {
+		if domains := plan.ReservedDomains(cfg.Tenants.Plans[p.Name]); domains != nil { // another plan can change them
+			p.Fields = append(slices.Clip(p.Fields), effective.Value{Name: "reserved domains", Items: domains})
+		}
 		b.byPlan[p.Name], b.plans[p.Name] = digestOf(p, common), digestOf(p, nil)
 	}
 	return b
