@@ -18,6 +18,7 @@ const pagePrograms = ".bin"
 var libraries = map[string]func(t *testing.T, dir string){
 	"@cocache/client": provideClient,
 	"go-redis":        provideGoRedis,
+	"nginx":           provideNginx,
 	"redis-py":        provideRedisPy,
 	"rust":            func(t *testing.T, _ string) { prereq.Rust(t) },
 }
@@ -34,6 +35,22 @@ func provideClient(t *testing.T, dir string) {
 func provideGoRedis(t *testing.T, dir string) {
 	for _, name := range []string{"go.mod", "go.sum"} {
 		servicetest.WriteFile(t, dir, name, servicetest.ReadFile(t, root+"/"+name))
+	}
+}
+
+// provideNginx prefers the build that .ci/run installs. Started by root, its workers would change to a user
+// who cannot enter the page's directory. Any other user's nginx ignores the directive.
+func provideNginx(t *testing.T, dir string) {
+	nginx := "/usr/sbin/nginx"
+	if prefix := os.Getenv("COCACHE_TEST_APPLICATIONS"); prefix != "" {
+		nginx = filepath.Join(prefix, "sbin/nginx")
+	}
+	if _, err := os.Stat(nginx); err != nil {
+		prereq.Missing(t, "nginx", "install the package nginx")
+	}
+	wrapper := servicetest.WriteFile(t, filepath.Join(dir, pagePrograms), "nginx", "#!/bin/sh\nexec '"+nginx+"' -g 'user root;' \"$@\"\n")
+	if err := os.Chmod(wrapper, 0o700); err != nil {
+		t.Fatal(err)
 	}
 }
 

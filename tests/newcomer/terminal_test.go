@@ -48,7 +48,7 @@ start_server() {
   : >"$1.log"
   bash -c "exec env $2" >>"$1.log" 2>&1 </dev/null &
   echo $! >"$1.pid"
-  until grep -qE 'serving|Ready to accept|msg="listening on' "$1.log"; do kill -0 $!; sleep 0.05; done
+  until grep -qE 'serving|Ready to accept|msg="listening on|start worker process' "$1.log"; do kill -0 $!; sleep 0.05; done
 }
 `
 
