@@ -167,6 +167,9 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		if c.New.Deleted {
 			h.accounts.Close(c.New.ID)
 		}
+		if c.New.Deleted && c.Old.Plan != "" {
+			h.usage.NoteDeletion(c.Old.Name, c.Old.ID, c.Old.Plan)
+		}
 	})
 	var definitions registry.Catalog
 	if cfg.Tenants.Enabled() {

@@ -97,12 +97,12 @@ type tenantUsage struct {
 }
 
 type usageCounts struct {
-	Reads, Writes, Loads, EgressBytes, StorageBytes int64
-	CPUSeconds                                      float64
+	Reads, Writes, Loads, EgressBytes, StorageBytes, ServedBytes int64
+	CPUSeconds                                                   float64
 }
 
 func (u usageCounts) row(name string) string {
-	return fmt.Sprintf("%s\t%d\t%d\t%d\t%.3f\t%d\t%d", name, u.Reads, u.Writes, u.Loads, u.CPUSeconds, u.EgressBytes, u.StorageBytes)
+	return fmt.Sprintf("%s\t%d\t%d\t%d\t%.3f\t%d\t%d\t%d", name, u.Reads, u.Writes, u.Loads, u.CPUSeconds, u.EgressBytes, u.StorageBytes, u.ServedBytes)
 }
 
 // usageReport is that of one tenant.
@@ -120,7 +120,7 @@ type usageReport struct {
 	Total usageCounts
 }
 
-const usageColumns = "\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES"
+const usageColumns = "\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES\tSERVED BYTES"
 
 // regionRows returns the table of regions. The error names those that the total lacks.
 func (r usageReport) regionRows() (rows []string, err error) {

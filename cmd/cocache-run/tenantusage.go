@@ -20,7 +20,11 @@ import (
 	"github.com/cocache/cocache/host/config/files"
 )
 
-const allUsageVersion = 1
+const (
+	allUsageVersion = 1
+	// deletionOverlap is how far before its time a report looks for deletions. Clocks differ, and Redis can learn of one late.
+	deletionOverlap = 24 * time.Hour
+)
 
 // allUsage is the output of --json, and the input of --since.
 type allUsage struct {
@@ -28,6 +32,8 @@ type allUsage struct {
 	Time    time.Time  `json:"time"`
 	Since   time.Time  `json:"since,omitzero"`
 	Tenants []usageRow `json:"tenants"`
+	// RecentlyDeleted has the IDs that the next period must not bill as new. It is nil if the command or the service was 0.7.0.
+	RecentlyDeleted []string `json:"recentlyDeleted,omitzero"`
 }
 
 // usageRow is one tenant. Its fields up to StoredBytes are those of the API's list.
@@ -51,6 +57,7 @@ type counters struct {
 	Loads       int64   `json:"loads"`
 	CPUSeconds  float64 `json:"cpuSeconds"`
 	EgressBytes int64   `json:"egressBytes"`
+	ServedBytes int64   `json:"servedBytes"`
 
 	Since time.Time `json:"since,omitzero"` // when Redis began to keep a total
 }
@@ -65,8 +72,9 @@ func (c counters) minus(earlier counters) (_ counters, isComplete bool) {
 	d := counters{
 		Reads: c.Reads - earlier.Reads, Hits: c.Hits - earlier.Hits, Writes: c.Writes - earlier.Writes, Loads: c.Loads - earlier.Loads,
 		CPUSeconds: math.Round((c.CPUSeconds-earlier.CPUSeconds)*1e6) / 1e6, EgressBytes: c.EgressBytes - earlier.EgressBytes,
+		ServedBytes: c.ServedBytes - earlier.ServedBytes,
 	}
-	if min(d.Reads, d.Hits, d.Writes, d.Loads, d.EgressBytes) < 0 || d.CPUSeconds < 0 {
+	if min(d.Reads, d.Hits, d.Writes, d.Loads, d.EgressBytes, d.ServedBytes) < 0 || d.CPUSeconds < 0 {
 		return counters{}, false
 	}
 	return d, true
@@ -93,21 +101,72 @@ func (u tenantUsage) showAll(ctx context.Context, s *streams, api *apiClient) er
 		}
 	}
 	if u.Since != "" {
-		if err := report.addPeriods(ctx, s, api, u.Since); err != nil {
-			return err
-		}
+		err = report.addPeriods(ctx, s, api, u.Since)
+	} else {
+		_, err = report.listDeleted(ctx, api, report.Time)
+	}
+	if err != nil {
+		return err
 	}
 	if u.JSON {
 		return writeJSON(s.out, report)
 	}
-	rows := []string{"TENANT\tPLAN\tREADS\tHITS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED\tSTATE"}
+	rows := []string{"TENANT\tPLAN\tREADS\tHITS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED\tSERVED BYTES\tSTATE"}
 	for _, t := range report.Tenants {
 		c := cmp.Or(t.Period, t.Total)
 		state := word(t.Deleted, "deleted", word(t.Suspended.IsZero(), "active", "suspended"))
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%d\t%.3f\t%d\t%s\t%s", escapeControls(t.Name), escapeControls(t.Plan),
-			c.Reads, c.Hits, c.Writes, c.Loads, c.CPUSeconds, c.EgressBytes, top.Size(t.StoredBytes), state))
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%d\t%.3f\t%d\t%s\t%d\t%s", escapeControls(t.Name), escapeControls(t.Plan),
+			c.Reads, c.Hits, c.Writes, c.Loads, c.CPUSeconds, c.EgressBytes, top.Size(t.StoredBytes), c.ServedBytes, state))
 	}
 	return writeTable(s.out, rows)
+}
+
+// deletedTenant is an entry of the API's list.
+type deletedTenant struct {
+	Name, ID, Plan string
+	Deleted        time.Time
+}
+
+// listDeleted returns the tenants that were deleted since the overlap before a time, and sets RecentlyDeleted.
+func (r *allUsage) listDeleted(ctx context.Context, api *apiClient, since time.Time) ([]deletedTenant, error) {
+	var list struct{ Tenants []deletedTenant }
+	query := url.Values{"since": {since.Add(-deletionOverlap).Format(time.RFC3339)}}
+	_, err := api.call(ctx, request{method: http.MethodGet, path: "tenants:deleted", query: query}, &list)
+	if problemCode(err) == "not-found" {
+		return nil, nil
+	}
+	r.RecentlyDeleted = []string{}
+	for _, t := range list.Tenants {
+		if !t.Deleted.Before(r.Time.Add(-deletionOverlap)) {
+			r.RecentlyDeleted = append(r.RecentlyDeleted, t.ID)
+		}
+	}
+	return list.Tenants, err
+}
+
+// unbilled returns the deleted tenants that were created after the earlier report, as rows without usage.
+func (r *allUsage) unbilled(ctx context.Context, s *streams, api *apiClient, earlier allUsage) (rows []usageRow, _ error) {
+	deleted, err := r.listDeleted(ctx, api, earlier.Time)
+	if err == nil && r.RecentlyDeleted == nil {
+		_, _ = fmt.Fprintf(s.err, "warning: tenants that were both created and deleted in the period are left out, because the service at %s is older than 0.8.0\n", api.address)
+	}
+	known := map[string]bool{}
+	for _, id := range earlier.RecentlyDeleted {
+		known[id] = true
+	}
+	for _, t := range earlier.Tenants {
+		known[t.ID] = true
+	}
+	for _, t := range deleted {
+		switch {
+		case known[t.ID], earlier.RecentlyDeleted == nil && t.Deleted.Before(earlier.Time):
+		case t.Name == "":
+			_, _ = fmt.Fprintf(s.err, "warning: the deleted tenant with ID %s is left out, because its name is encrypted with a former deploy.key; the service's log has its final usage\n", escapeControls(t.ID))
+		default:
+			rows = append(rows, usageRow{Name: t.Name, ID: t.ID, Plan: t.Plan, Total: new(counters)})
+		}
+	}
+	return rows, err
 }
 
 // addPeriods subtracts an earlier report by tenant ID, and adds the tenants that have been deleted since.
@@ -116,12 +175,16 @@ func (r *allUsage) addPeriods(ctx context.Context, s *streams, api *apiClient, f
 	if err != nil {
 		return err
 	}
+	unbilled, err := r.unbilled(ctx, s, api, earlier)
+	if err != nil {
+		return err
+	}
 	r.Since = earlier.Time
 	exists, before := map[string]bool{}, map[string]counters{}
 	for _, t := range r.Tenants {
 		exists[t.ID] = true
 	}
-	for _, t := range earlier.Tenants {
+	for _, t := range slices.Concat(earlier.Tenants, unbilled) {
 		before[t.ID] = *t.Total
 		if exists[t.ID] || t.Deleted {
 			continue

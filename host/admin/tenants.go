@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/internal/tenants"
@@ -46,6 +47,10 @@ func tenantRoutes() map[place]methods {
 			"another page. Each has its `id` and `hosts`, and any `suspended`, `errors` and `overlaps`. The page starts `after` a name, and " +
 			"`limit` is its size: 100 by default, and at most 1,000. `search` is a part of a name, or a route's " +
 			"whole host. `usage` adds the usage counters, without storage."})
+	add(allTenants+":deleted", http.MethodGet, http.StatusOK, operation{name: "admin-deleted-tenants", params: []string{"since"}, run: (*call).deletedTenants,
+		gives: tenants.DeletedTenants{}, long: true,
+		does: "List the `tenants` that were deleted in the last 90 days, each with its `id`, `name`, `plan` and the time `deleted`. " +
+			"`since` is a time in RFC 3339 format, and leaves out earlier deletions."})
 	add(allTenants+":export", http.MethodGet, http.StatusOK, operation{name: "admin-export-tenants", run: (*call).exportTenants, gives: text(""),
 		does: "Back up all tenants. The records are signed, and their secrets encrypted, with deploy.key."})
 	add(allTenants+":import", http.MethodPost, http.StatusOK, operation{name: "admin-import-tenants", params: []string{"dry-run", "tenants"}, run: (*call).importTenants, takes: text(""), gives: tenants.Imported{},
@@ -72,7 +77,7 @@ func tenantRoutes() map[place]methods {
 			"instance cannot delete its files, it is 202. The removal then continues, and the tenant shows `deleting` " +
 			"until the end."})
 	add(aTenant+"/usage", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-usage", params: []string{"regions"}, run: (*call).tenantUsage, gives: tenants.UsageHistory{},
-		does: "Get a tenant's reads, hits, loads, CPU time, egress and storage on all instances. The operator also gets the " +
+		does: "Get a tenant's reads, hits, loads, CPU time, egress, served bytes and storage on all instances. The operator also gets the " +
 			"final usage of deleted tenants of that name. `regions` adds the usage in each region, and their `total`."})
 	add(aTenant+"/regions", http.MethodGet, http.StatusOK, operation{name: "admin-tenant-regions", run: (*call).tenantRegions, gives: tenants.Regions{},
 		does: "Ask each other region whether it has the tenant's latest change, which may be its deletion. Only the home region answers."})
@@ -156,6 +161,14 @@ func (c *call) listTenants() *problem.Problem {
 		query.Stored = c.storage(service).OfTenant
 	}
 	return c.answerUnless(c.tenants.List(c.Request.Context(), c.caller(), query))
+}
+
+func (c *call) deletedTenants() *problem.Problem {
+	var since time.Time
+	if c.query.Has("since") && since.UnmarshalText([]byte(c.query.Get("since"))) != nil {
+		return problem.InvalidRequest("since must be a time such as 2027-01-31T00:00:00Z")
+	}
+	return c.answerUnless(c.tenants.ListDeleted(c.Request.Context(), c.caller(), since))
 }
 
 func (c *call) getTenant() *problem.Problem {

@@ -82,6 +82,7 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 		{"delete", "/{tenant}/secrets/{name}", "", 204},
 		{"delete", "/{tenant}/tokens/{name}", "", 204},
 		{"delete", "/{tenant}", "", 204},
+		{"get", ":deleted", "", 200},
 		{"post", ":import", "", 200},
 		{"post", ":discard-unreadable", "", 200},
 	} {
@@ -109,6 +110,10 @@ func TestTenantAnswersAreAsTheDocumentSays(t *testing.T) {
 			}
 		}
 	}
+}
+
+func (noNamespaces) DeletedSince(context.Context, time.Time) ([]usage.DeletedTenant, error) {
+	return nil, nil
 }
 
 func (noNamespaces) Archived(context.Context, string) ([]usage.Statement, error) { return nil, nil }

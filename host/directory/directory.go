@@ -33,6 +33,8 @@ type Namespace struct {
 	Figures func() figures.Figures
 	// CountResponse counts a response of a route, and the setting of the limit that caused it, if any. It may be nil.
 	CountResponse func(status int, limit string)
+	// CountServed counts the bytes of values and bodies that a client gets. It is nil unless the namespace is a tenant's.
+	CountServed func(bytes int)
 	// Keyspace updates and lists keys; nil for a join.
 	Keyspace *cache.Keyspace
 	// Leases grants remote leases; nil unless the namespace is a cache or a versioned cache.

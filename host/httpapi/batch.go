@@ -120,6 +120,7 @@ func (c *call) answerRead(keys []jsonform.Name, found []cache.Item, want cache.W
 			answer, value = c.failed(key, problem.TooLarge("batch-too-large", "limits.max-batch-bytes", c.limits.MaxBatchBytes)), jsonform.Value{}
 		}
 		out.Write(answer, value)
+		c.countServed(len(value.Bytes))
 	}
 	out.End()
 }

@@ -53,13 +53,18 @@ func (c *call) getSet() *problem.Problem {
 		Members []jsonform.Name `json:"members"`
 		Cursor  *string         `json:"cursor"` // null after the last page
 	}{Members: make([]jsonform.Name, len(page.Members))}
+	bytes := 0
 	for i, member := range page.Members {
 		answer.Members[i] = jsonform.NameOf(member)
+		bytes += len(member)
 	}
 	if page.Next != "" {
 		answer.Cursor = &page.Next
 	}
 	c.writeJSON(answer)
+	if c.Status() != 0 && c.Request.Method != http.MethodHead { // a page without room is read again
+		c.countServed(bytes)
+	}
 	return nil
 }
 

@@ -68,7 +68,14 @@ func (c *call) writeValue(plan *respond.Plan, found *cache.Lookup, cacheControl 
 	}
 	plan.SetFields()
 	plan.Add("X-Content-Type-Options", "nosniff")
-	plan.Send(c)
+	c.countServed(plan.Send(c))
+}
+
+// countServed adds the bytes of values to the usage of a tenant.
+func (c *call) countServed(bytes int) {
+	if c.space.CountServed != nil {
+		c.space.CountServed(bytes)
+	}
 }
 
 // isHarmless reports whether a header of a loader's response is sent on the key API. All tenants

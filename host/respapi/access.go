@@ -13,6 +13,19 @@ type burst struct {
 	access.Request[*directory.Namespace]
 	releaseView func()
 	release     func() // releases both
+
+	// The latest hits in one namespace are counted together, which spares each an atomic operation.
+	hitsIn   *directory.Namespace
+	hitBytes int
+}
+
+// addHit counts the value of a hit. It passes on the earlier ones if they are of another namespace, or if space is nil.
+func (b *burst) addHit(space *directory.Namespace, bytes int) {
+	if space != b.hitsIn {
+		countServed(b.hitsIn, b.hitBytes)
+		b.hitsIn, b.hitBytes = space, 0
+	}
+	b.hitBytes += bytes
 }
 
 // newBurst reuses a released burst if there is one, so that a hit does not allocate it.
@@ -23,6 +36,7 @@ func (s *session) newBurst() *burst {
 	}
 	b := &burst{}
 	b.release = func() {
+		b.addHit(nil, 0)
 		b.Release()
 		b.releaseView()
 		b.releaseView, s.spare = nil, b

@@ -37,6 +37,8 @@ type call struct {
 	parts []part               // of a command of many
 	keys  int                  // in all of them
 
+	served int // bytes of values in the reply of a command of one
+
 	failedIn *directory.Namespace // the part that has failed; may be nil
 
 	ended func(Answer) // of its trace; nil: there is none
@@ -82,6 +84,8 @@ func (k *call) answer(r reply, err error) pipeline.Answer {
 		text := access.Readable(k.view.Namespaces, k.token, textOf(k.ctx, failure))
 		result, r = resultOf(text), say(text)
 		k.countError(failure)
+	} else {
+		countServed(k.space, k.served)
 	}
 	k.end(result, err)
 	return r
@@ -96,6 +100,7 @@ func (k *call) run() (r reply, err error) {
 			r, err = nil, &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "unexpected error; see the service log"}
 		}
 	}()
+	k.served = 0 // a command can be repeated
 	switch {
 	case k.cmd.session != nil:
 		return k.cmd.session(k)
@@ -131,7 +136,21 @@ func (k *call) runAll() (reply, error) {
 	if !k.holder.Hold(size, buffers.Essential) {
 		return nil, errNoRoom
 	}
+	for _, p := range k.parts {
+		bytes := 0
+		for _, i := range p.at {
+			bytes += len(all[i].Lookup.Value)
+		}
+		countServed(p.space, bytes)
+	}
 	return k.cmd.sums(all), nil
+}
+
+// countServed adds the bytes of values to the usage of a tenant. space may be nil if there are none.
+func countServed(space *directory.Namespace, bytes int) {
+	if bytes > 0 && space.CountServed != nil {
+		space.CountServed(bytes)
+	}
 }
 
 // atOnce bounds the round trips of one command that are under way at once.

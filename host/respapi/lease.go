@@ -71,6 +71,7 @@ func (k *call) getOrLease() (reply, error) {
 	case grant.Held:
 		return leaseReply("held", nil, 0), nil
 	case found.Kind == cache.Value:
+		k.served = len(found.Value)
 		return leaseReply("value", &found.Value, found.TTL), nil
 	}
 	return leaseReply("absent", nil, found.TTL), nil

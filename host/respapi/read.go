@@ -23,6 +23,9 @@ func (k *call) read() (reply, error) {
 		return nil, errNoRoom
 	}
 	k.sight = sight{found.Source, kind}
+	if k.cmd == k.server.get {
+		k.served = len(shared)
+	}
 	return func(w *resp.Writer) { k.cmd.shows(w, kind, shared) }, nil
 }
 

@@ -218,6 +218,9 @@ func (s *session) atHand(k *call) bool {
 	}
 	k.sight = sight{found.Source, found.Kind}
 	k.cmd.shows(s.conn.Out, found.Kind, found.Value)
+	if k.cmd == k.server.get {
+		s.client.addHit(k.space, len(found.Value))
+	}
 	k.end("ok", nil)
 	return true
 }

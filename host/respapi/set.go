@@ -103,13 +103,12 @@ func bulks(w *resp.Writer, texts []string) {
 	}
 }
 
-// fits bounds what one answer may have.
+// fits bounds what one answer may have, and notes its size.
 func (k *call) fits(members []string) error {
-	left := k.limits.MaxBatchBytes
 	for _, member := range members {
-		left -= int64(len(member))
+		k.served += len(member)
 	}
-	if left < 0 {
+	if int64(k.served) > k.limits.MaxBatchBytes {
 		return problem.TooLarge("batch-too-large", "limits.max-batch-bytes", k.limits.MaxBatchBytes)
 	}
 	return nil

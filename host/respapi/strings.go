@@ -96,7 +96,7 @@ func (k *call) set() (reply, error) {
 	stored, old, err := k.store(k.args[0], o)
 	switch {
 	case o.get:
-		return valueOf(old), err
+		return k.valueOf(old), err
 	case !stored:
 		return (*resp.Writer).Null, err
 	}
@@ -128,16 +128,17 @@ func (k *call) store(value []byte, o setOptions) (stored bool, old cache.Current
 	return stored, old, err
 }
 
-func valueOf(c cache.Current) reply {
+func (k *call) valueOf(c cache.Current) reply {
 	if !c.Exists {
 		return (*resp.Writer).Null
 	}
+	k.served = len(c.Value)
 	return text(c.Value)
 }
 
 func (k *call) getSet() (reply, error) {
 	_, old, err := k.store(k.args[0], setOptions{get: true})
-	return valueOf(old), err
+	return k.valueOf(old), err
 }
 
 func (k *call) getDel() (reply, error) {
@@ -146,7 +147,7 @@ func (k *call) getDel() (reply, error) {
 		old = current
 		return cache.Change{Action: cache.Remove}, nil
 	})
-	return valueOf(old), err
+	return k.valueOf(old), err
 }
 
 // getEx is GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST].
@@ -165,7 +166,7 @@ func (k *call) getEx() (reply, error) {
 		}
 		return cache.Change{Action: cache.Expire, Expiry: o.expiry}, invalid
 	})
-	return valueOf(old), err
+	return k.valueOf(old), err
 }
 
 func (k *call) appendValue() (reply, error) {
@@ -226,6 +227,7 @@ func (k *call) getRange() (reply, error) {
 	if from > to || start < 0 && start > end && end < 0 {
 		return text(""), nil
 	}
+	k.served = int(to + 1 - from)
 	return text(strings.Clone(found.Value[from : to+1])), nil // a substring would keep the whole value
 }
 

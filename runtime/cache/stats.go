@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/internal/invalidation"
 	"github.com/cocache/cocache/internal/net/outbound"
+	"github.com/cocache/cocache/internal/striped"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/stats"
 	"github.com/cocache/cocache/runtime/l1"
@@ -75,7 +76,7 @@ const (
 
 // counts are a Cache's counters; each only grows but for waiters and forwards.
 type counts struct {
-	hits       stats.Striped // the hot ones: values from L2
+	hits       striped.Counter // the hot ones: values from L2
 	reads      [Sources][kinds]atomic.Uint64
 	readErrors atomic.Uint64
 	degraded   [reasons]atomic.Uint64
@@ -94,7 +95,7 @@ type counts struct {
 
 func (c *counts) read(found *Lookup) {
 	if found.Source == FromL2 && found.Kind == Value {
-		c.hits.Inc()
+		c.hits.Add(1)
 		return
 	}
 	c.reads[found.Source][found.Kind].Add(1)

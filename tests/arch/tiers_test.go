@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... examples/api internal/buffers internal/caller internal/diagnosis/cause internal/cgroup internal/dryrun internal/secret/escapes internal/net/httpfield internal/invalidation internal/jsondiff internal/keytemplate internal/diagnosis/keytext internal/lazy host/internal/wasmhost/machinecode internal/memshare host/internal/wasmhost/moduledir internal/postgres/pgconnect internal/net/rawsocket internal/recovery internal/redislua internal/postgres/sqltext internal/storefull internal/toplevel internal/net/urlnorm internal/valuesyntax internal/wait " +
+	"sdk/... examples/api internal/buffers internal/caller internal/diagnosis/cause internal/cgroup internal/dryrun internal/secret/escapes internal/net/httpfield internal/invalidation internal/jsondiff internal/keytemplate internal/diagnosis/keytext internal/lazy host/internal/wasmhost/machinecode internal/memshare host/internal/wasmhost/moduledir internal/postgres/pgconnect internal/net/rawsocket internal/recovery internal/redislua internal/postgres/sqltext internal/storefull internal/striped internal/toplevel internal/net/urlnorm internal/valuesyntax internal/wait " +
 		"runtime/members runtime/notice runtime/stack " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
 	"internal/net/outbound internal/secret/placeholder runtime/stamp",

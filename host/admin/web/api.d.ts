@@ -101,7 +101,7 @@ declare namespace Api {
 
   interface Route { host?: string, path?: string, namespace: string, key?: string }
   interface RouteList { routes: Route[], omittedTenants?: number }
-  interface Usage { reads: number, hits: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, storageBytes?: number }
+  interface Usage { reads: number, hits: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, servedBytes: number, storageBytes?: number }
   interface UsageReport extends Usage { since?: string, storageMeasured?: string, namespaces: Record<string, Usage> }
   interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], suspended?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage, storedBytes?: number }
   interface TenantPage { tenants: TenantSummary[], total: number, next?: string }

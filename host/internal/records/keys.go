@@ -59,6 +59,7 @@ var (
 	TenantLogVersion = Kind{"!tenants:{version}", Service}
 	TenantReports    = Kind{"!tenant-reports", Service}
 	FinalUsage       = Kind{"!final-usage:{digest}", Service}
+	DeletedTenants   = Kind{"!deleted-tenants:v1:{day}", Service}
 	StorageScan      = Kind{"!storage-scan", Service}
 	ScanCount        = Kind{"!scans:{name}", Service}
 	Checkpoint       = Kind{"!replication:{source}:{slot}", Service}
@@ -82,8 +83,8 @@ var (
 
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, Generation, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
-		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, StorageScan, ScanCount,
-		Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, DeletedTenants,
+		StorageScan, ScanCount, Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

@@ -291,6 +291,9 @@ func (c *change) buildVersion(ctx context.Context, u *update) error {
 	u.version = &Version{entry: e, generation: c.view.Generation, definition: u.definition, config: ns, source: u.source,
 		inputs: inputs{}, storage: e.storage, shares: c.registry.opts.Resources.Of(ns), requests: drain.NewGroup(), idle: make(chan struct{}),
 		api: directory.Namespace{Name: e.name, Codec: e.codec, CacheControl: ns.CacheControl, Quota: e.rate, Inflight: e.inflight, CountResponse: e.countResponse}}
+	if e.id.Tenant != "" {
+		u.version.api.CountServed = func(bytes int) { e.meter.AddServed(bytes) }
+	}
 	if u.base != nil {
 		u.version.predecessorIdle = u.base.idle
 	}

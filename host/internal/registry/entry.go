@@ -92,6 +92,7 @@ func (r *Registry) newEntry(ns config.Namespace, generation int) *entry {
 	e := &entry{registry: r, serial: entrySerials.Add(1), name: ns.Name, id: nsname.Parse(ns.Name), openedAt: time.Now(), kind: ns.Policy.Type, codec: ns.Policy.Codec, addedIn: generation,
 		log: r.opts.Log.With("namespace", ns.Name), closed: make(chan struct{})}
 	e.passes.Origins = originstats.Passes{Meter: &e.origins}
+	e.passes.Bill = func(writes int) { e.meter.AddWrites(writes) }
 	e.inflight = r.opts.Accounts.Of(e.id.Tenant).Inflight(func() {
 		e.counters.InflightLimited()
 		e.causes.Add(cause.Refused.With("limits.max-inflight-bytes"))

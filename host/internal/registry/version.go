@@ -196,7 +196,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 		httpcache.Attach(&v.api, cache.Of(space), origin, o, &e.passes)
 		httpcache.Of(&v.api).ExpectsHTTPS = likelyScheme(&r.View().Config.Listen.Proxy) == "https"
 	} else if v.config.MayHaveHandler() {
-		script := httpcache.AnySpelling{Cache: cache.Of(space)}
+		script := httpcache.AnySpelling{Cache: cache.Of(space), Bill: e.passes.Bill}
 		v.api.Invalidator, v.api.Prefixes = script, script
 	}
 	v.api.Maintenance.Space = v.KeyedSpace()

@@ -136,6 +136,7 @@ type Counters struct {
 	Loads       uint64  `json:"loads"`
 	CPUSeconds  float64 `json:"cpuSeconds"`
 	EgressBytes uint64  `json:"egressBytes"`
+	ServedBytes uint64  `json:"servedBytes"`
 	// Since is when Redis began to keep these totals.
 	Since time.Time `json:"since,omitzero"`
 }
@@ -148,6 +149,11 @@ type UsageHistory struct {
 	// Regions and Total are set on request. Regions starts with this one. Total leaves out those with an error.
 	Regions []mirror.RegionUsage `json:"regions,omitempty"`
 	Total   *usage.Usage         `json:"total,omitempty"`
+}
+
+// DeletedTenants are those whose final usage can be read.
+type DeletedTenants struct {
+	Tenants []usage.DeletedTenant `json:"tenants"`
 }
 
 // TokenRequest is the body of a request that issues a token.

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/internal/plan"
@@ -154,6 +155,18 @@ func (m *Manager) Usage(ctx context.Context, c Caller, name string) (UsageHistor
 	return UsageHistory{Statement: all[0], Earlier: all[1:]}, nil
 }
 
+// ListDeleted returns the tenants that were deleted at or after a time.
+func (m *Manager) ListDeleted(ctx context.Context, c Caller, since time.Time) (DeletedTenants, *problem.Problem) {
+	if refused := m.inspect(ctx, c, func(catalog.Turn) {}); refused != nil {
+		return DeletedTenants{}, refused
+	}
+	deleted, err := m.opts.Usage.DeletedSince(ctx, since)
+	if err != nil {
+		return DeletedTenants{}, unavailable(err)
+	}
+	return DeletedTenants{Tenants: append([]usage.DeletedTenant{}, deleted...)}, nil
+}
+
 // all returns the tenants that match, in order, with those that are being deleted.
 func (m *Manager) all(ctx context.Context, c Caller, matches func(*catalog.Entry) bool) (entries []*catalog.Entry, _ *problem.Problem) {
 	refused := m.inspect(ctx, c, func(t catalog.Turn) {
@@ -195,7 +208,7 @@ func (m *Manager) List(ctx context.Context, c Caller, q Query) (Page, *problem.P
 			q.Usage = err == nil // after a failure, the other tenants would only repeat the timeout
 			if q.Usage {
 				counters = &Counters{Reads: u.Reads, Hits: u.Hits, Writes: u.Writes, Loads: u.Loads, CPUSeconds: u.CPUSeconds, EgressBytes: u.EgressBytes,
-					Since: u.Since}
+					ServedBytes: u.ServedBytes, Since: u.Since}
 			}
 		}
 		var stored *int64

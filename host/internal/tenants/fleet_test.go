@@ -267,6 +267,10 @@ type noUsage struct{}
 
 func (noUsage) Delete(context.Context, string, string) error { return nil }
 
+func (noUsage) DeletedSince(context.Context, time.Time) ([]usage.DeletedTenant, error) {
+	return nil, nil
+}
+
 func (noUsage) Archived(context.Context, string) ([]usage.Statement, error) { return nil, nil }
 
 func (noUsage) Report(context.Context, string, string, []string) (usage.Report, error) {

@@ -31,6 +31,7 @@ type Usage interface {
 	LastUses(ctx context.Context, tenant, id string) (map[string]time.Time, error)
 	Report(ctx context.Context, tenant, id string, namespaces []string) (usage.Report, error)
 	Archived(ctx context.Context, tenant string) ([]usage.Statement, error)
+	DeletedSince(ctx context.Context, since time.Time) ([]usage.DeletedTenant, error)
 }
 
 // Rules explains which invalidate-on rules and sql statements do not work; *replication.Consumers implements it.

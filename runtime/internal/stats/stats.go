@@ -2,10 +2,7 @@
 // values are ready for concurrent use.
 package stats
 
-import (
-	"sync/atomic"
-	"unsafe"
-)
+import "sync/atomic"
 
 // Leases counts lease events.
 type Leases struct{ Granted, Waited, TakenOver, TimedOut, Released, Reclaimed atomic.Uint64 }
@@ -59,28 +56,4 @@ type Writes struct{ Applied, Refused, NotSent, Unknown atomic.Uint64 }
 // Snapshot returns the counts by label.
 func (c *Writes) Snapshot() map[string]uint64 {
 	return map[string]uint64{"applied": c.Applied.Load(), "refused": c.Refused.Load(), "not-sent": c.NotSent.Load(), "unknown": c.Unknown.Load()}
-}
-
-const stripeBits = 5
-
-// Striped is a counter for hot paths. Each stripe has its own CPU cache line.
-type Striped [1 << stripeBits]struct {
-	n atomic.Uint64
-	_ [56]byte
-}
-
-// Inc adds one. It picks the stripe by hashing the goroutine's stack address: a
-// random choice would move every cache line between all cores.
-func (s *Striped) Inc() {
-	var local byte
-	stack := uint64(uintptr(unsafe.Pointer(&local))) >> 11 // stacks are at least 2 KiB
-	s[stack*0x9e3779b97f4a7c15>>(64-stripeBits)].n.Add(1)
-}
-
-// Load returns the total.
-func (s *Striped) Load() (total uint64) {
-	for i := range s {
-		total += s[i].n.Load()
-	}
-	return total
 }

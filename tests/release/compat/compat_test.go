@@ -109,6 +109,9 @@ func testRelease(t *testing.T, release released.Release, current string, current
 		parallel(t, "suspension", func(t *testing.T) { testSuspension(t, old, current) })
 		parallel(t, "suspension in regions", func(t *testing.T) { testSuspensionInRegions(t, old, current) })
 	}
+	if release == released.Version("0.7.0") {
+		parallel(t, "served bytes", func(t *testing.T) { testServedBytes(t, old, current) })
+	}
 	if release.AtLeast("0.7.0") {
 		maps.Copy(pairs, pairTests{
 			"expired tags": testExpiredTags, "expired tags in regions": testExpiredTagsInRegions,

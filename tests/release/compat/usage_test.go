@@ -1,6 +1,8 @@
 package compat_test
 
 import (
+	"os"
+	"os/exec"
 	"reflect"
 	"testing"
 
@@ -62,6 +64,47 @@ func testUsage(t *testing.T, writerBinary, readerBinary string) {
 		after := shop.awaitUsage(m, 6, 3, 2)
 		if after.Since != before.Since || after.Namespaces["carts"] != (usage{Reads: 4, Writes: 3}) {
 			t.Errorf("%s: usage = %+v, want 4 reads and 3 writes of carts since %s", m.binary, after, before.Since)
+		}
+	}
+}
+
+// testServedBytes checks that a release which counts no served bytes and lists no deleted tenants keeps both.
+func testServedBytes(t *testing.T, oldBinary, currentBinary string) {
+	p := newPlatform(t, redistest.Start(t))
+	old, current := p.start(oldBinary, t.TempDir()), p.start(currentBinary, t.TempDir())
+	dir := t.TempDir()
+	report := func(binary string, through member, args ...string) string {
+		command := exec.CommandContext(t.Context(), binary, append([]string{"tenant", "usage", "--json"}, args...)...)
+		command.Dir, command.Env = dir, append(os.Environ(), "COCACHE_ADMIN="+through.running.Admin, "COCACHE_ADMIN_TOKEN=operator")
+		out, err := command.Output()
+		if err != nil {
+			t.Fatalf("%s through %s: %v", command, through.binary, err)
+		}
+		return string(out)
+	}
+	servicetest.WriteFile(t, dir, "old.json", report(oldBinary, old))
+	servicetest.WriteFile(t, dir, "current.json", report(currentBinary, current))
+
+	shop := p.createTenant(current, "shop")
+	cart := get("carts/keys/ada", `"kettle"`).with(shop.owner)
+	for i, m := range []member{current, old, current, old} { // each rewrites the other's record
+		m.await(cart)
+		shop.awaitUsage(m, i+1, 1, 0)
+	}
+	shop.remove(old)
+	report(oldBinary, current, "--since", "current.json")
+	report(currentBinary, old, "--since", "current.json")
+
+	type period struct{ Reads, Writes, ServedBytes int }
+	type row struct {
+		Name, Plan string
+		Period     period
+	}
+	want := []row{{"shop", "basic", period{4, 1, 2 * len(`"kettle"`)}}}
+	for _, earlier := range []string{"old.json", "current.json"} {
+		got := servicetest.Decode[struct{ Tenants []row }](t, report(currentBinary, current, "--since", earlier)).Tenants
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("since %s: got %+v, want %+v", earlier, got, want)
 		}
 	}
 }

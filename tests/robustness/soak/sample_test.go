@@ -51,9 +51,10 @@ var slowRecords = []struct {
 	pattern  string
 	maxBytes float64 // as Redis allocates them, which is up to 2.5 times the length of a string that grows
 }{
-	{"*!final-usage:*", 1 << 10},    // one for each deleted tenant, for 90 days
-	{"*!history:*", 64 << 10},       // one for each minute, for an hour
-	{"*!key-samples:*", 1281 << 10}, // a ring of 512 KiB, which the follower fills slowly
+	{"*!final-usage:*", 1 << 10},       // one for each deleted tenant, for 90 days
+	{"*!deleted-tenants:*", 256 << 10}, // one for each day, with a member for each deleted tenant
+	{"*!history:*", 64 << 10},          // one for each minute, for an hour
+	{"*!key-samples:*", 1281 << 10},    // a ring of 512 KiB, which the follower fills slowly
 }
 
 // measureKeys describes the keys that match a pattern and have a TTL.

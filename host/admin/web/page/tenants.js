@@ -29,6 +29,7 @@ const usageColumns = [
   { title: "Writes", class: "number tertiary", cell: ({ usage }) => count(usage?.writes) },
   { title: "Loads", class: "number secondary", cell: ({ usage }) => count(usage?.loads) },
   { title: "CPU time", class: "number secondary", cell: ({ usage }) => cpu(usage?.cpuSeconds) },
+  { title: "Served", class: "number tertiary", hint: "Values and bodies that clients got", cell: ({ usage }) => bytes(usage?.servedBytes) },
   { title: "Egress", class: "number tertiary", hint: "Traffic between loaders and origins", cell: ({ usage }) => bytes(usage?.egressBytes) },
 ]
 
@@ -110,6 +111,7 @@ export function tenantView({ fleet }, name) {
     h("div", { id: "usage" }, loaded(report, (u) => h("dl", { class: "tiles", "aria-label": "Usage" },
       tile("Reads", count(u.reads), u.since ? `since ${timestamp(u.since)}` : "never used"), tile("Writes", count(u.writes), "including invalidations"),
       tile("Loads", count(u.loads), "keys"), tile("CPU time", cpu(u.cpuSeconds), "of loaders"), tile("Egress", bytes(u.egressBytes), "to and from origins"),
+      tile("Served", bytes(u.servedBytes), "to clients"),
       tile("Storage", bytes(u.storageBytes), u.storageMeasured ? ["measured ", ago(u.storageMeasured)] : "incomplete; the scan continues")))),
     namespaces.length > 0 && card({ id: "tenant-namespaces", title: "Namespaces" }, table("Namespaces", [
       { title: "Namespace", cell: (n) => namespaceLink(prefix + n.local, n.local) }, columns.reads, ...usageColumns,

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bufio"
+	"errors"
 	"net"
 	"net/http"
 
@@ -34,6 +35,7 @@ type exchange struct {
 	notCached  httploader.Reason
 	uncounted  bool   // the response has begun, and is not yet in the namespace's figures
 	brokeOff   bool   // the origin has failed in the middle of the body
+	refused    bool   // the body is a problem of ours
 	detached   bool   // see Detached
 	limit      string // the setting of the limit that has refused the request
 
@@ -55,6 +57,7 @@ func (x *exchange) Buffers() buffers.Share { return x.client.Buffers() }
 
 // CountError implements request.Handler.
 func (x *exchange) CountError(p *problem.Problem) {
+	x.refused = true
 	who := access.Client{IsVisitor: true}
 	if x.route != nil {
 		who.Namespace = x.route.Namespace
@@ -121,10 +124,34 @@ func (x *exchange) WriteHeader(status int) {
 // Hijack serves http.ResponseController, for upgrades.
 func (x *exchange) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, buffered, err := x.Frame.Hijack()
-	if err == nil {
-		x.countResponse(x.Status())
+	if err != nil {
+		return nil, nil, err
 	}
-	return conn, buffered, err
+	x.countResponse(x.Status())
+	if count := x.namespace.CountServed; count != nil {
+		conn = countedConn{conn, count}
+	}
+	return conn, buffered, nil
+}
+
+// countedConn counts what a client gets after an upgrade.
+type countedConn struct {
+	net.Conn
+	count func(bytes int)
+}
+
+func (c countedConn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	c.count(n)
+	return n, err
+}
+
+// CloseWrite passes on the end of the origin's data. ReverseProxy closes the connection if it fails.
+func (c countedConn) CloseWrite() error {
+	if conn, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return conn.CloseWrite()
+	}
+	return errors.ErrUnsupported
 }
 
 // responseCounter is a directory that counts responses for a namespace that is not acquired.
@@ -172,6 +199,9 @@ func (x *exchange) Write(p []byte) (int, error) {
 	x.WriteHeader(http.StatusOK)
 	n, err := x.Frame.Write(p)
 	x.bodyBytes += int64(n)
+	if !x.refused && x.namespace != nil && x.namespace.CountServed != nil {
+		x.namespace.CountServed(n)
+	}
 	return n, err
 }
 

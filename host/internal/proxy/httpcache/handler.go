@@ -115,16 +115,19 @@ func (v Verified) PrepareTrial(ctx context.Context, key string) (context.Context
 
 // AnySpelling is the cache of a script that has a load function, or is not yet open. Another instance may run a
 // fetch handler, so an invalidation of a path also reaches its normal spelling.
-type AnySpelling struct{ *cache.Cache }
+type AnySpelling struct {
+	*cache.Cache
+	Bill Bill
+}
 
 // InvalidateAll implements directory.Invalidator.
 func (s AnySpelling) InvalidateAll(ctx context.Context, keys []string) []cache.Invalidation {
-	return s.invalidate(ctx, keys, httploader.InvalidatedKeys, s.Cache.InvalidateAll)
+	return s.invalidate(ctx, keys, httploader.InvalidatedKeys, s.Bill.free(s.Cache.InvalidateAll))
 }
 
 // InvalidatePrefixes implements directory.PrefixInvalidator.
 func (s AnySpelling) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache.Invalidation {
-	return s.invalidate(ctx, prefixes, httploader.InvalidatedKeyPrefixes, s.Cache.InvalidatePrefixes)
+	return s.invalidate(ctx, prefixes, httploader.InvalidatedKeyPrefixes, s.Bill.freePrefixes(s.Cache.InvalidatePrefixes))
 }
 
 func (s AnySpelling) invalidate(ctx context.Context, names []string, spellings func(string) []string, send invalidator) []cache.Invalidation {
@@ -134,5 +137,5 @@ func (s AnySpelling) invalidate(ctx context.Context, names []string, spellings f
 	}
 	outcomes := make([]cache.Invalidation, len(names))
 	all.send(ctx, send, outcomes)
-	return outcomes
+	return s.Bill.charge(outcomes)
 }

@@ -95,8 +95,10 @@ func (p *Proxy) invalidate(ctx context.Context, c changes) {
 		}
 	}
 	keys = slices.Compact(keys)
+	free := p.passes.Bill.free // the request itself has been billed
+	outcomes := slices.Concat(free(p.InvalidateAll)(ctx, keys), free(p.cache.InvalidateTags)(ctx, c.tags), free(p.InvalidatePrefixes)(ctx, prefixes))
 	var errs []error
-	for _, outcome := range slices.Concat(p.URLs().InvalidateAll(ctx, keys), p.cache.InvalidateTags(ctx, c.tags), p.InvalidatePrefixes(ctx, prefixes)) {
+	for _, outcome := range outcomes {
 		if invalid, ok := errors.AsType[*cache.InvalidError](outcome.Err); !ok || invalid.Limit == "" { // no entry's key is too long
 			errs = append(errs, outcome.Err)
 		}

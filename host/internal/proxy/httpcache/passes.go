@@ -26,6 +26,8 @@ type Passes struct {
 	KeyStats *keystats.Namespace
 	// Origins records the requests that are sent outside a load. It may be nil.
 	Origins outbound.Recorder
+	// Bill is told of the writes that the cache cannot count.
+	Bill Bill
 
 	visitors visitorCounts
 	byReason [httploader.ReasonCount]atomic.Uint64

@@ -33,8 +33,9 @@ func (u URLs) InvalidatePrefixes(ctx context.Context, prefixes []string) []cache
 			withoutQuery.add(i, path)
 		}
 	}
-	ofKeys.send(ctx, u.Cache.InvalidatePrefixes, outcomes)
-	ofPaths.send(ctx, u.InvalidatePathPrefixes, outcomes)
-	withoutQuery.send(ctx, u.InvalidateAll, outcomes)
-	return outcomes
+	bill := u.proxy.passes.Bill
+	ofKeys.send(ctx, bill.freePrefixes(u.Cache.InvalidatePrefixes), outcomes)
+	ofPaths.send(ctx, bill.freePrefixes(u.InvalidatePathPrefixes), outcomes)
+	withoutQuery.send(ctx, bill.free(u.InvalidateAll), outcomes)
+	return bill.charge(outcomes)
 }

@@ -58,10 +58,11 @@ func (p *Proxy) Purge(ctx context.Context, route *httploader.Route, hosts []stri
 			urls = append(urls, host+target)
 		}
 	}
+	p.passes.Bill.add(1)
 	if isPrefix {
-		return p.InvalidatePrefixes(ctx, urls)
+		return p.passes.Bill.free(p.InvalidatePrefixes)(ctx, urls)
 	}
-	return p.InvalidateAll(ctx, urls)
+	return p.passes.Bill.free(p.InvalidateAll)(ctx, urls)
 }
 
 // URLs is the namespace's cache for explain, and for writers whose keys come from data, such as invalidate-on rules.
@@ -95,9 +96,10 @@ func (u URLs) InvalidateAll(ctx context.Context, urls []string) []cache.Invalida
 			outcomes[i].Err = &cache.InvalidError{What: "key", Text: u.loader.KeySyntax()}
 		}
 	}
-	keys.send(ctx, u.Cache.InvalidateAll, outcomes)
-	tags.send(ctx, u.InvalidateTags, outcomes)
-	return outcomes
+	bill := u.proxy.passes.Bill
+	keys.send(ctx, bill.free(u.Cache.InvalidateAll), outcomes)
+	tags.send(ctx, bill.free(u.InvalidateTags), outcomes)
+	return bill.charge(outcomes)
 }
 
 // withoutLongAliases drops the forms that are too long for a key, except the first, whose error the caller gets.

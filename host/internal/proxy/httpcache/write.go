@@ -40,6 +40,7 @@ func (x *exchange) write(out *http.Request) (*httploader.Response, error) {
 	if httpfield.IsGRPC(out.Header) { // canceling a call is part of that protocol
 		sending = client
 	}
+	x.passes.Bill.add(1)
 	resp, err := x.send(sending, out)
 	if err != nil {
 		switch {

@@ -173,14 +173,15 @@ func (p *Plan) hasBody() bool {
 	return p.Status != http.StatusNotModified && p.Status != http.StatusNoContent
 }
 
-// Send completes the response.
-func (p *Plan) Send(w http.ResponseWriter) {
+// Send completes the response, and returns how much of its body was written.
+func (p *Plan) Send(w http.ResponseWriter) (bytes int) {
 	w.WriteHeader(p.Status)
 	if p.hasBody() && !p.isHead {
 		// Write only reads its argument. WriteString would make net/http copy the value and
 		// send it in pieces of 4 KiB. After a failure the server closes the connection.
-		_, _ = w.Write(unsafe.Slice(unsafe.StringData(p.body), len(p.body)))
+		bytes, _ = w.Write(unsafe.Slice(unsafe.StringData(p.body), len(p.body)))
 	}
+	return bytes
 }
 
 // describe adds the fields that describe the selected representation.

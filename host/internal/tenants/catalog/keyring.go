@@ -147,6 +147,20 @@ func (k keyring) withID(r Record, id string) (Record, error) {
 	return r, err
 }
 
+// sealedText takes the place of a secret's name in Seal. No secret can have it.
+const sealedText = "sealed text"
+
+// Seal implements usage.Catalog.
+func (c *Catalog) Seal(tenantID, text string) map[string][]byte {
+	return c.store.keys.Load().encrypt(tenantID, sealedText, text)
+}
+
+// Unseal implements usage.Catalog.
+func (c *Catalog) Unseal(tenantID string, sealed map[string][]byte) string {
+	values, _ := c.store.keys.Load().decryptAll(Record{ID: tenantID, Secrets: map[string]Secret{sealedText: {Sealed: sealed}}})
+	return values[sealedText]
+}
+
 // Decode returns a stored record if it is authentic. Its errors are those of records.Signer.Verify.
 func (c *Catalog) Decode(stored string) (Record, error) { return c.store.keys.Load().decode(stored) }
 

@@ -166,17 +166,19 @@ func (l *Ledger) tryToArchive(ctx context.Context, a *account) error {
 		return err
 	}
 	all, _ := parseArchive(before) // a damaged archive must not hold up the deletion
-	if t, changed := all.add(a.id, text); changed {
+	t, changed := all.add(a.id, text)
+	if changed {
 		after, _ := json.Marshal(all) // every value can be encoded
 		if err := l.compareAndWrite(ctx, replaceArchive, key, before, string(after), strconv.FormatInt(retention.Milliseconds(), 10)); err != nil {
 			return err
 		}
 		u := t.statement(a.tenant)
 		l.log.Info("final usage of a deleted tenant", "tenant", a.tenant, "id", a.id,
-			"reads", u.Reads, "writes", u.Writes, "loads", u.Loads, "cpuSeconds", u.CPUSeconds, "egressBytes", u.EgressBytes, "adminRequests", u.AdminRequests, "hits", u.Hits)
+			"reads", u.Reads, "writes", u.Writes, "loads", u.Loads, "cpuSeconds", u.CPUSeconds, "egressBytes", u.EgressBytes, "adminRequests", u.AdminRequests, "hits", u.Hits,
+			"servedBytes", u.ServedBytes)
 	}
-	if text == "" {
-		return nil
+	if err := l.listAsDeleted(ctx, a, t.Deleted); err != nil || text == "" {
+		return err
 	}
 	return l.compareAndWrite(ctx, deleteRecord, a.key, text)
 }

@@ -6,10 +6,14 @@ import (
 
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/nsname"
+	"github.com/cocache/cocache/internal/striped"
 )
 
 // Meter counts the usage of one open namespace. A nil Meter counts nothing.
 type Meter struct {
+	served striped.Counter // bytes
+	writes atomic.Int64    // corrects the count of the cache
+
 	ledger    *Ledger
 	account   *account
 	namespace string
@@ -40,6 +44,23 @@ func (m *Meter) Touch() {
 	}
 }
 
+// AddServed counts the bytes of values and bodies that were sent to a client.
+func (m *Meter) AddServed(bytes int) {
+	if m != nil {
+		m.served.Add(uint64(bytes))
+		m.Touch() // a stream can last for hours
+	}
+}
+
+// AddWrites corrects the cache's count of writes. A total never falls, so the caller must subtract a
+// write before the cache counts it.
+func (m *Meter) AddWrites(n int) {
+	if m != nil {
+		m.writes.Add(int64(n))
+		m.Touch()
+	}
+}
+
 // Close reads the meter for the last time.
 func (m *Meter) Close() {
 	if m == nil {
@@ -62,8 +83,11 @@ func (m *Meter) collect(last bool) {
 	if last {
 		m.read = nil
 	}
+	now := countsOf(f)
+	now[servedBytes] = m.served.Load()
+	now[writes] = uint64(max(int64(now[writes])+m.writes.Load(), 0)) // after read; see AddWrites
 	var added counts
-	for i, n := range countsOf(f) {
+	for i, n := range now {
 		if n > m.last[i] {
 			added[i], m.last[i] = n-m.last[i], n
 		}

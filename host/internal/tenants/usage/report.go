@@ -26,6 +26,8 @@ type Usage struct {
 	EgressSentBytes     uint64 `json:"egressSentBytes"`
 	EgressReceivedBytes uint64 `json:"egressReceivedBytes"`
 	StorageBytes        int64  `json:"storageBytes"`
+	// ServedBytes are the values and bodies that clients got.
+	ServedBytes uint64 `json:"servedBytes"`
 }
 
 // Report is a tenant's usage on all instances.
@@ -81,6 +83,7 @@ func (u *Usage) Add(other Usage) {
 	u.EgressSentBytes += other.EgressSentBytes
 	u.EgressReceivedBytes += other.EgressReceivedBytes
 	u.StorageBytes += other.StorageBytes
+	u.ServedBytes += other.ServedBytes
 }
 
 // report returns the counts of a record, without storage.
@@ -112,5 +115,6 @@ func (l *Ledger) read(ctx context.Context, key string) (record, error) {
 
 func (c counts) usage(storageBytes int64) Usage {
 	return Usage{Reads: c[reads], Hits: c[hits], Writes: c[writes], Loads: c[loads], CPUSeconds: float64(c[cpuMicroseconds]) / 1e6,
-		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes}
+		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes,
+		ServedBytes: c[servedBytes]}
 }

@@ -7,16 +7,11 @@ import (
 	"time"
 )
 
-// Tokens reports which tokens clients have presented since it was last asked.
-type Tokens interface {
-	TakeUses(used func(tenant, tenantID, tokenID string, minute time.Time))
-}
-
 func (l *Ledger) takeUses() {
-	if l.tokens == nil {
+	if l.catalog == nil {
 		return
 	}
-	l.tokens.TakeUses(func(tenant, id, token string, minute time.Time) {
+	l.catalog.TakeUses(func(tenant, id, token string, minute time.Time) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		a := l.accountLocked(tenant, id)

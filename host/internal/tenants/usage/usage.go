@@ -38,11 +38,21 @@ const (
 	lateCountsWindow = 10 * time.Minute
 )
 
+// Catalog knows the tenants; *catalog.Catalog implements it.
+type Catalog interface {
+	// TakeUses reports which tokens clients have presented since it was last called.
+	TakeUses(used func(tenant, tenantID, tokenID string, minute time.Time))
+	// Seal encrypts a text about a tenant, with the same result on every instance.
+	Seal(tenantID, text string) map[string][]byte
+	// Unseal returns "" if it lacks the key.
+	Unseal(tenantID string, sealed map[string][]byte) string
+}
+
 // Ledger holds what this instance has counted and Redis has not confirmed. It is safe for concurrent use.
 type Ledger struct {
 	redis    records.Redis
 	storage  Storage
-	tokens   Tokens // may be nil
+	catalog  Catalog // may be nil
 	log      *slog.Logger
 	instance string
 	batches  atomic.Uint64 // the number of the latest batch
@@ -65,15 +75,16 @@ type account struct {
 	uses     map[string]time.Time // like pending, by the token's ID; may be nil
 	batch    []string             // the script's arguments for the unconfirmed batch; nil if there is none
 	deleted  time.Time            // when the instance learned of the deletion; zero while the tenant exists
+	plan     string               // when it was deleted; may be empty
 	archived bool                 // no batch was sent since the record was last archived
 }
 
 // hasPending needs Ledger.mu.
 func (a *account) hasPending() bool { return len(a.pending)+len(a.uses) > 0 }
 
-// New returns an empty ledger. Without tokens, it keeps no last uses.
-func New(redis records.Redis, storage Storage, tokens Tokens, log *slog.Logger) *Ledger {
-	return &Ledger{redis: redis, storage: storage, tokens: tokens, log: log, instance: rand.Text()[:10], accounts: map[string]*account{}}
+// New returns an empty ledger. Without a catalog, it keeps no last uses and no list of deleted tenants.
+func New(redis records.Redis, storage Storage, catalog Catalog, log *slog.Logger) *Ledger {
+	return &Ledger{redis: redis, storage: storage, catalog: catalog, log: log, instance: rand.Text()[:10], accounts: map[string]*account{}}
 }
 
 func recordKey(tenant, id string) string { return records.Usage.Key(nsname.Prefix(tenant, id)) }

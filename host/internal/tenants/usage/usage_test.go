@@ -86,7 +86,7 @@ func TestReportAddsUpInstancesAndNamespaces(t *testing.T) {
 			l.Close()
 		}
 		times := func(n uint64, storage int64) Usage {
-			return Usage{5 * n, 3 * n, 4 * n, 2 * n, 1.5 * float64(n), n<<50 + 7*n, n << 50, 7 * n, storage}
+			return Usage{5 * n, 3 * n, 4 * n, 2 * n, 1.5 * float64(n), n<<50 + 7*n, n << 50, 7 * n, storage, 0}
 		}
 		now := time.Now().UTC()
 		want := Report{Tenant: "shop", Since: now, Updated: now, Usage: times(3, 27), StorageMeasured: now,
