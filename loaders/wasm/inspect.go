@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/loaders/wasm/extism"
 	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
+	"github.com/cocache/cocache/loaders/wasm/internal/wasihttp"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
 )
@@ -191,6 +192,9 @@ func inspectImports(m *gate.Module) error {
 	if slices.ContainsFunc(m.Imports, isWasmBindgen) {
 		return errors.New("the module imports JavaScript functions through wasm-bindgen, because a crate takes " +
 			"wasm32-unknown-unknown for a browser; " + hostcall.RustWASIAdvice)
+	}
+	if slices.ContainsFunc(m.Imports, func(f gate.Function) bool { return strings.HasPrefix(f.Module, "wasi:http/") }) {
+		return errors.New("the module imports wasi:http, which loaders do not support; " + wasihttp.Advice)
 	}
 	offers := slices.Concat(hostcall.Offers(), extism.Offers())
 	for _, f := range m.Imports {

@@ -47,6 +47,12 @@ func TestWasmBindgenIsRefusedWithRemedy(t *testing.T) {
 	}
 }
 
+func TestWASIHTTPImportIsRefusedWithRemedy(t *testing.T) {
+	module := good()
+	module.imports = []imported{{module: "wasi:io/poll@0.2.0", name: "poll"}, {module: "wasi:http/types@0.2.0", name: "[constructor]fields"}}
+	wantRefusal(t, module.bytes(), "cache that host as an origin")
+}
+
 func TestImportOfNewerReleaseIsRefusedWithRemedy(t *testing.T) {
 	module := good()
 	module.imports = []imported{{module: "cocache", name: "teleport"}}

@@ -74,6 +74,7 @@ func TestRefusalAdvisesTheModulesToolchain(t *testing.T) {
 		want   string
 	}{
 		{component("rustc"), "--target wasm32-wasip1"},
+		{component("wasi:http/incoming-handler@0.2.0"), "cache that host as an origin"},
 		{component("ComponentizeJS"), "deploy the script itself"},
 		{importsMemory("javy_quickjs_provider_v1"), "without -C dynamic"},
 		{importsMemory("javy-default-plugin-v3"), "without -C dynamic"},

@@ -130,6 +130,9 @@ func parse(binary []byte) (*module, error) {
 		if bytes.Contains(binary, []byte("ComponentizeJS")) { // in the producers section
 			r.unsupported(scriptComponents)
 		}
+		if bytes.Contains(binary, []byte("wasi:http/")) { // among the imports and exports
+			r.unsupported(httpComponents)
+		}
 		r.unsupported(components)
 	}
 	if !bytes.Equal(r.bytes(min(len(header), r.left())), header) {
