@@ -19,8 +19,8 @@ func TestBuildRespectsScriptLimit(t *testing.T) {
 		return Build("a.js", BuildOptions{})
 	}
 	b, err := build(files.MaxScript - 100)
-	if err != nil || b.Bytes > files.MaxScript || len(b.Warnings) != 1 {
-		t.Fatalf("got %+v, %v; want a bundle without a source map", b, err)
+	if err != nil || b.Bytes > files.MaxScript || len(b.Warnings) != 2 {
+		t.Fatalf("got %+v, %v; want a bundle without the original names and a source map", b, err)
 	}
 	if _, err := build(files.MaxScript); err == nil || !strings.Contains(err.Error(), "limit for a script is 2MiB") {
 		t.Errorf("got %v, want the size limit", err)
@@ -34,7 +34,7 @@ func TestWarningsKnowPackagesWhenTheSourceMapIsOmitted(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, fstest.MapFS{
 		"a.js":                          {Data: []byte(`export { load } from "library"`)},
-		"node_modules/library/index.js": {Data: []byte(`export const load = () => document + "` + strings.Repeat("x", files.MaxScript-200) + `"`)},
+		"node_modules/library/index.js": {Data: []byte(`export const load = () => document + "` + strings.Repeat("x", files.MaxScript-400) + `"`)},
 	}); err != nil {
 		t.Fatal(err)
 	}

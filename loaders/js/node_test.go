@@ -215,8 +215,12 @@ func TestProcessEnvHasOnlyTheScriptsSettings(t *testing.T) {
 	inBoth(t, func(t *testing.T, s js.Spec) {
 		s.Name, s.Source = "a.js", []byte(`export const load = () => process.env`)
 		s.Capabilities = capability.Set{Settings: map[string]string{"A": "1"}, Secrets: map[string]string{"B": "exposed"}}
-		if r, err := open(t, s).Load(t.Context(), loader.Request{Key: "k"}); err != nil || string(r.Value) != `{"A":"1","B":"exposed"}` {
+		if r, err := open(t, s).Load(t.Context(), loader.Request{Key: "k"}); err != nil || string(r.Value) != `{"A":"1","B":"exposed","NODE_ENV":"production"}` {
 			t.Errorf("got %s, %v", r.Value, err)
+		}
+		s.Capabilities = capability.Set{Settings: map[string]string{"NODE_ENV": "test"}}
+		if r, err := open(t, s).Load(t.Context(), loader.Request{Key: "k"}); err != nil || string(r.Value) != `{"NODE_ENV":"test"}` {
+			t.Errorf("with a setting: got %s, %v", r.Value, err)
 		}
 	})
 }

@@ -19,6 +19,9 @@ import (
 // maxDiagnostics limits the errors, and the warnings, reported for one script.
 const maxDiagnostics = 20
 
+// maxBundle is the size of the largest script that a service accepts.
+const maxBundle = 2 << 20
+
 const (
 	sourceMapComment = "//# sourceMappingURL="
 	// One of these lines ends the code of a bundle, so that it is not bundled again.
@@ -64,7 +67,11 @@ func BundleSources(entry string, minify bool) (script []byte, sources, warnings 
 			return api.OnLoadResult{Errors: nestingErrors(a.Path, filepath.Dir(file))}, nil
 		})
 	}}
-	script, warnings, err = build(entry, file, minify, record)
+	script, warnings, err = build(entry, file, minify, true, record)
+	if bytes.LastIndex(script, []byte(sourceMapComment)) > maxBundle {
+		script, warnings, err = build(entry, file, minify, false, record)
+		warnings = append(warnings, "the original names were omitted to fit the size limit, so a function or class may have another name")
+	}
 	for name := range read.Range {
 		sources = append(sources, name.(string))
 	}
@@ -105,7 +112,7 @@ func isBundle(script []byte, mustBeMinified bool) bool {
 }
 
 // build runs the bundler. file is the real path of entry.
-func build(entry, file string, minify bool, record api.Plugin) (script []byte, warnings []string, err error) {
+func build(entry, file string, minify, keepNames bool, record api.Plugin) (script []byte, warnings []string, err error) {
 	root := filepath.Dir(file)
 	options := api.BuildOptions{
 		AbsWorkingDir: root, EntryPoints: []string{file}, Outfile: filepath.Base(file) + ".bundle.js",
@@ -116,7 +123,7 @@ func build(entry, file string, minify bool, record api.Plugin) (script []byte, w
 		Define:    map[string]string{"process.env.NODE_ENV": `"production"`, "global": "globalThis"},
 		Sourcemap: api.SourceMapExternal, SourcesContent: api.SourcesContentExclude,
 		LegalComments:    api.LegalCommentsInline, // at the end of the file, they would be listed by path
-		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify,
+		MinifyWhitespace: minify, MinifySyntax: minify, MinifyIdentifiers: minify, KeepNames: keepNames,
 		Plugins: []api.Plugin{record, {Name: nodeNamespace, Setup: resolveNodeModules}, {Name: "aws-xml", Setup: usePortableXMLParser}},
 	}
 	options.Plugins = append(options.Plugins,

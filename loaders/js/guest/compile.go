@@ -244,6 +244,7 @@ func compileCode(name, code string, mapping []byte, directive string) (*goja.Pro
 	if err != nil {
 		return nil, err
 	}
+	hideNameHelper(tree, code)
 	surrogates.RewriteLiterals(tree)
 	var standIns []string
 	if directive != useNoFallbacks {

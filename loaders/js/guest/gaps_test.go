@@ -300,13 +300,13 @@ func TestComputedImportWithCommentsIsNoUseOfRequire(t *testing.T) {
 
 func TestWarningsAboutPackagesTakeOneLine(t *testing.T) {
 	bundle := bundleWithLibrary(t, `import { f } from "library"; export const load = () => f(window)`,
-		"export const f = () => [window, document,\nWebAssembly, new Intl.Segmenter(), document]", false)
+		"export const f = () => [window, document,\nHTMLRewriter, new Intl.Segmenter(), document, WebAssembly]", false)
 	got, err := guest.UndefinedGlobals("bundle.js", []byte(bundle))
 	want := []string{
-		"node_modules/library/index.js:2:1: global WebAssembly is not defined",
-		"node_modules/library/index.js:2:18: Intl.Segmenter is not supported",
+		"node_modules/library/index.js:2:1: global HTMLRewriter is not defined",
+		"node_modules/library/index.js:2:19: Intl.Segmenter is not supported",
 		"a.js:1:58: global window is not defined",
-		"packages use undefined globals, often in code for other platforms: document, window (in library)",
+		"packages use undefined globals, often in code for other platforms: WebAssembly, document, window (in library)",
 	}
 	if err != nil || !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("got %q, %v; want %q", got, err, want)

@@ -32,8 +32,9 @@ var alternatives = map[string]string{
 }
 
 // workersGlobals are those that workerd has and cocache lacks, apart from Intl's members and the classes of its events.
+// WebAssembly is left out, because packages usually only try it.
 var workersGlobals = strings.Fields(`Atomics Cache CacheStorage CloseEvent EventSource FixedLengthStream HTMLRewriter
-	IdentityTransformStream PerformanceObserver SharedArrayBuffer WebAssembly WebSocketPair dispatchEvent global scheduler`)
+	IdentityTransformStream PerformanceObserver SharedArrayBuffer WebSocketPair dispatchEvent global scheduler`)
 
 // missingMember returns the name of an expression such as `Intl.Segmenter`, which is then treated
 // like a global variable.
