@@ -64,8 +64,8 @@ func (f rolloutFlags) query() url.Values {
 }
 
 type deployCommand struct {
-	Namespace string `arg:"" help:"Namespace with loader.deployable."`
-	File      string `arg:"" help:"A .js, .ts, .jsx or .tsx loader, whose imports are bundled, or a .wasm module."`
+	Namespace string `arg:"" optional:"" help:"Namespace with loader.deployable (default: the one that the *.test.yaml files in the current directory name)."`
+	File      string `arg:"" optional:"" help:"A .js, .ts, .jsx or .tsx loader, whose imports are bundled, or a .wasm module (default: the loader of those files)."`
 	Minify    bool   `xor:"bundling" help:"Minify a script."`
 	NoBundle  bool   `xor:"bundling" help:"Upload a script without imports as it is, so that it keeps its digest."`
 	IfChanged bool   `help:"Change nothing if this code is live, and fail if a rollback has replaced it."`
@@ -73,7 +73,12 @@ type deployCommand struct {
 }
 
 // Run uploads the loader and follows its rollout.
-func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) error {
+func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) (err error) {
+	if d.File == "" {
+		if d.Namespace, d.File, err = author.FindDeployment(d.Namespace); err != nil {
+			return err
+		}
+	}
 	artifact, err := orAbandon(ctx, func() (author.Artifact, error) {
 		if d.NoBundle && !strings.EqualFold(filepath.Ext(d.File), ".wasm") {
 			code, err := os.ReadFile(d.File)
@@ -93,8 +98,12 @@ func (d deployCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 	if d.IfChanged {
 		query.Set("if-changed", "true")
 	}
-	return d.submit(ctx, io, api, d.Namespace, request{method: http.MethodPost, path: client.Namespace(d.Namespace) + "/deployments", query: query,
+	err = d.submit(ctx, io, api, d.Namespace, request{method: http.MethodPost, path: client.Namespace(d.Namespace) + "/deployments", query: query,
 		header: contentType(artifact.ContentType), body: bytes.NewReader(artifact.Code)})
+	if problemCode(err) == "namespace-not-found" {
+		return fmt.Errorf("%w\nA tenant first adds %s to its definition, with loader.deployable, and runs: cocache-run tenant apply TENANT FILE", err, shellWord(d.Namespace))
+	}
+	return err
 }
 
 type rollbackCommand struct {

@@ -48,6 +48,7 @@ var helpGroups = []struct {
 		{"secret put", "Set a tenant's secret", []string{"cocache-run secret put shop api-key < api-key.txt"}},
 		{"secret delete", "Delete a tenant's secret", []string{"cocache-run secret delete shop api-key"}},
 		{"deploy", "Deploy a loader to every instance", []string{
+			"cocache-run deploy --try 7",
 			"cocache-run deploy users loader.ts --try 7",
 			"cocache-run deploy users loader.wasm --invalidate",
 		}},

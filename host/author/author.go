@@ -35,6 +35,7 @@ type Loader struct {
 	worker    []string
 	warnings  []string
 	file      *code             // nil if it comes from a configuration
+	unbundled *Loader           // the namespace's code as a service reads it, if file has replaced that
 	hints     *strings.Replacer // nil if advice about the configuration applies as it is
 }
 

@@ -40,7 +40,7 @@ func Build(entry string, o BuildOptions) (Bundle, error) {
 		return Bundle{}, Misuse("%s is a directory; specify the loader's .js or .ts file", entry)
 	}
 	if o.Output == "" {
-		o.Output = strings.TrimSuffix(entry, filepath.Ext(entry)) + ".bundle.js"
+		o.Output = strings.TrimSuffix(entry, filepath.Ext(entry)) + bundleSuffix
 	}
 	if !slices.Contains([]string{".js", ".mjs"}, filepath.Ext(o.Output)) {
 		return Bundle{}, Misuse("the output file %s must end in .js or .mjs", o.Output)

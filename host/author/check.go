@@ -1,6 +1,7 @@
 package author
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -40,6 +41,7 @@ type Report struct {
 
 // Check opens a loader as a service would.
 func (l *Loader) Check(ctx context.Context) (Report, error) {
+	l = cmp.Or(l.unbundled, l) // a service does not bundle
 	source := l.namespace.Loader
 	r := Report{Name: source.Name, Engine: string(source.Engine), Warnings: l.CodeWarnings()}
 	if source.Engine == config.Wasm {

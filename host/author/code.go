@@ -25,6 +25,7 @@ type code struct {
 	bundle  []byte   // replaces the script of section, unless it is nil
 	sources []string // the files of a script
 
+	notes      []string // on the choice of the file, such as that it is outdated
 	warnings   []string
 	omittedMap []byte // see Artifact
 	refusal    error  // why a script cannot be bundled
@@ -44,7 +45,7 @@ func readCode(name string, stdin io.Reader) (code, error) {
 	if err != nil {
 		return code{}, Misuse("find loader: %w", err)
 	}
-	c := code{name: name, section: tree{"file": strings.ReplaceAll(name, "$", "$$")}}
+	c := code{name: name, section: tree{"file": strings.ReplaceAll(name, "$", "$$")}, notes: outdatedBuild(name)}
 	artifact, err := ReadArtifact(name, false)
 	switch {
 	case artifact.ContentType == wasmType:

@@ -123,13 +123,12 @@ func (d *devServer) buildProject() ([]string, error) {
 		return names, err
 	}
 	d.isDefinition.Store(p.isDefinition)
-	if d.file, err = p.loaderFile(d.argument); err != nil {
-		return names, err
-	}
-	c, err := readCode(d.file, nil)
+	d.file = cmp.Or(d.argument, p.namespace.Loader.File)
+	c, err := p.readCode(d.argument, nil)
 	if err != nil {
 		return names, err
 	}
+	d.file = c.name
 	names = append(names, c.watchedFiles()...)
 	var cfg *config.Config
 	if cfg, d.code, err = p.configure(c, d.extend); err != nil {

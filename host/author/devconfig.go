@@ -54,12 +54,13 @@ func (p Project) IsLoaderFile(argument string) bool {
 	return p.isDefinition && err == nil && (extension == ".wasm" || slices.Contains(scriptExtensions, extension))
 }
 
-// Loader returns the namespace's loader. Unless file is empty, it runs the code in that file. worker is that of FromConfig.
+// Loader returns the namespace's loader. Unless file is empty, it runs the code in that file. A configured
+// script is bundled like any other, except for Check. worker is that of FromConfig.
 func (p Project) Loader(file string, stdin io.Reader, worker []string) (*Loader, error) {
 	cfg, c := p.config, code{}
 	var err error
 	if file != "" {
-		if c, err = readCode(file, stdin); err != nil {
+		if c, err = p.readCode(file, stdin); err != nil {
 			return nil, err
 		}
 		if cfg, c, err = p.configure(c, nil); err != nil {
@@ -70,13 +71,29 @@ func (p Project) Loader(file string, stdin io.Reader, worker []string) (*Loader,
 	if err != nil {
 		return nil, err
 	}
-	if file != "" {
-		l.file = &c
-	}
 	if p.isDefinition {
 		l.hints = definitionHints
 	}
+	if file == "" {
+		return p.withBundledScript(*l), nil
+	}
+	l.file = &c
+	l.warnings = append(l.warnings, c.notes...)
 	return l, nil
+}
+
+// withBundledScript replaces the configured script of l by what readCode makes of it.
+func (p Project) withBundledScript(l Loader) *Loader {
+	own := *l.namespace.Loader
+	if own.Engine != config.JS {
+		l.warnings = append(l.warnings, outdatedBuild(own.File)...)
+	} else if c, err := p.readCode("", nil); err == nil && c.engine == "js" { // otherwise it is inline, or has no extension
+		l.unbundled = new(l)
+		c.complete(&own)
+		l.namespace.Loader, l.file = &own, &c
+		l.warnings = append(l.warnings, c.notes...)
+	}
+	return &l
 }
 
 // configure returns a configuration in which the namespace runs c. extend is that of Grants.configure.
@@ -142,13 +159,21 @@ func readDefinition(file, namespace string, g Grants) (*config.Config, error) {
 	return cfg, err
 }
 
-// loaderFile returns the file on the command line, or else the configured one.
-func (p Project) loaderFile(given string) (string, error) {
+// readCode reads the file on the command line, or else the configured one. A configuration names a bundle
+// only because a service needs one, so its entry point takes its place.
+func (p Project) readCode(given string, stdin io.Reader) (code, error) {
 	file := cmp.Or(given, p.namespace.Loader.File)
 	if file == "" {
-		return "", Misuse("the configuration names no loader file for %s; specify the file to run", p.namespace.Name)
+		return code{}, Misuse("the configuration names no loader file for %s; specify the file to run", p.namespace.Name)
 	}
-	return file, nil
+	if entry := entryPoint(file); given == "" && entry != file {
+		// A current bundle may be where its packages are not.
+		if c, err := readCode(entry, stdin); err == nil && (c.refusal == nil || outdatedBuild(file) != nil) {
+			c.notes = []string{"this runs " + entry + ", but a service runs its bundle " + file + ", which loader build updates"}
+			return c, nil
+		}
+	}
+	return readCode(file, stdin)
 }
 
 // withEngineOptions returns c with the options that the configuration has for its engine.

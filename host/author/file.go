@@ -61,6 +61,7 @@ func (c code) loader(cfg *config.Config, namespace string, worker []string) (*Lo
 		return nil, err
 	}
 	found.file, found.hints = &c, flagHints
+	found.warnings = append(found.warnings, c.notes...)
 	for _, w := range cfg.Warnings {
 		if secret, ok := strings.CutSuffix(w.Path, ".value"); ok {
 			found.warnings = append(found.warnings, strings.TrimPrefix(secret, "namespaces."+namespace+".")+": "+w.Message)
@@ -126,7 +127,7 @@ func (g Grants) configure(c code, namespace string, extend func(root, ns tree)) 
 }
 
 // Warnings describe likely mistakes: in the secret files that FromFile read, or in the choice of a
-// namespace.
+// namespace or file.
 func (l *Loader) Warnings() []string { return l.warnings }
 
 // flagHints rewrites the engines' advice for a loader whose grants come from the command line.

@@ -106,7 +106,7 @@ type suite struct {
 	loader *Loader
 }
 
-func (p Project) openSuite(name string, stdin io.Reader, worker []string) (*suite, error) {
+func readTestFile(name string, stdin io.Reader) (*testcase.File, error) {
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
@@ -122,6 +122,14 @@ func (p Project) openSuite(name string, stdin io.Reader, worker []string) (*suit
 	f, err := testcase.Parse(name, data)
 	if err != nil {
 		return nil, fmt.Errorf("invalid test file\n%w", err)
+	}
+	return f, nil
+}
+
+func (p Project) openSuite(name string, stdin io.Reader, worker []string) (*suite, error) {
+	f, err := readTestFile(name, stdin)
+	if err != nil {
+		return nil, err
 	}
 	l, err := p.loaderUnderTest(f, filepath.Dir(name), worker)
 	if err != nil {
@@ -214,6 +222,10 @@ func (s *suite) run(ctx context.Context, filter *regexp.Regexp, yield func(TestR
 			texts[i] = line.String()
 		}
 		r.Failures = append(r.Failures, test.MissingLogs(texts)...)
+		for _, note := range s.loader.file.notes {
+			r.Log = append(r.Log, Line{Level: slog.LevelWarn, Text: note})
+		}
+		s.loader.file.notes = nil // once is enough
 		if r.Passed = len(r.Failures) == 0; !yield(r, nil) {
 			return false
 		}

@@ -25,7 +25,7 @@ func (a Artifact) CodeWarnings(file string) []string {
 	if a.ContentType == wasmType {
 		engine = config.Wasm
 	}
-	return slices.Concat(a.Warnings, codeWarnings(engine, file, file+" (bundled)", slices.Concat(a.Code, a.omittedMap)))
+	return slices.Concat(outdatedBuild(file), a.Warnings, codeWarnings(engine, file, file+" (bundled)", slices.Concat(a.Code, a.omittedMap)))
 }
 
 // ConfigWarnings is [Loader.CodeWarnings] for all loaders of a configuration. It reports each source once.

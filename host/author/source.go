@@ -1,0 +1,108 @@
+package author
+
+// A project has one source, from which its bundle or module is built. This file finds that source.
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// bundleSuffix replaces the entry point's extension in the default output of Build.
+const bundleSuffix = ".bundle.js"
+
+var compiledExtensions = []string{".c", ".cc", ".cpp", ".h", ".hpp", ".go", ".rs", ".ts"}
+
+// entryPoint returns the script beside a default output of Build, and any other file itself.
+func entryPoint(file string) string {
+	if stem, ok := strings.CutSuffix(file, bundleSuffix); ok {
+		for _, extension := range scriptExtensions {
+			if statFile(stem+extension) != nil {
+				return stem + extension
+			}
+		}
+	}
+	return file
+}
+
+// outdatedBuild returns a warning if file is a bundle, module or program that is older than one of its sources.
+func outdatedBuild(file string) []string {
+	built := statFile(file)
+	if built == nil || !built.Mode().IsRegular() {
+		return nil
+	}
+	sources := compiledSources(filepath.Dir(file))
+	if slices.Contains(scriptExtensions, strings.ToLower(filepath.Ext(file))) {
+		sources = bundledSources(file)
+	}
+	for _, name := range sources {
+		if source := statFile(name); source != nil && source.ModTime().After(built.ModTime()) {
+			return []string{fmt.Sprintf("%s is older than %s, so it lacks the latest changes; build it again", file, name)}
+		}
+	}
+	return nil
+}
+
+// compiledSources lists the sources in a directory that has a template's build script.
+func compiledSources(dir string) (names []string) {
+	if statFile(filepath.Join(dir, "build.sh")) == nil {
+		return nil
+	}
+	for _, dir := range []string{dir, filepath.Join(dir, "src")} {
+		entries, _ := os.ReadDir(dir) // most projects have no src
+		for _, e := range entries {
+			if slices.Contains(compiledExtensions, filepath.Ext(e.Name())) && !strings.HasSuffix(e.Name(), "_test.go") {
+				names = append(names, filepath.Join(dir, e.Name()))
+			}
+		}
+	}
+	return names
+}
+
+// bundledSources lists where the files of a bundle's source map may be. The map does not say in which directory it was made.
+func bundledSources(file string) []string {
+	code, _ := os.ReadFile(file) // reading the loader reports a failure
+	_, encoded, _ := bytes.Cut(code, []byte("\n//# sourceMappingURL=data:application/json;base64,"))
+	text, _ := base64.StdEncoding.DecodeString(string(encoded))
+	var sourceMap struct{ Sources []string }
+	_ = json.Unmarshal(text, &sourceMap) // a plain script has none
+	names := []string{entryPoint(file)}
+	for _, name := range sourceMap.Sources {
+		names = append(names, filepath.Join(filepath.Dir(file), name), name, filepath.Join("src", name))
+	}
+	return names
+}
+
+// FindDeployment returns the namespace and the loader that the test files in the current directory name.
+// With a namespace, it ignores the files of other namespaces. It refuses a build that is older than its sources.
+func FindDeployment(namespace string) (foundNamespace, file string, err error) {
+	entries, _ := os.ReadDir(".") // an unreadable directory has no project
+	var found [][2]string
+	for _, e := range entries {
+		if !testFileName.MatchString(e.Name()) || strings.HasPrefix(e.Name(), ".") {
+			continue
+		}
+		f, err := readTestFile(e.Name(), nil)
+		if err != nil {
+			return "", "", err
+		}
+		target := [2]string{f.Namespace, filepath.Clean(f.Loader)}
+		if f.Namespace != "" && (namespace == "" || namespace == f.Namespace) && !slices.Contains(found, target) {
+			found = append(found, target)
+		}
+	}
+	if len(found) != 1 {
+		return "", "", Misuse("specify the namespace and the loader's file, because the *.test.yaml files in this directory name %d such pairs instead of one", len(found))
+	}
+	namespace, file = found[0][0], found[0][1]
+	if outdated := outdatedBuild(file); outdated != nil {
+		return "", "", errors.New(outdated[0])
+	}
+	return namespace, file, nil
+}
