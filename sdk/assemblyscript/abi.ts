@@ -1,4 +1,5 @@
 // The numbers that both sides agree on, and the host's functions as they are.
+// @ts-nocheck: TypeScript, which editors use, allows no decorator on a function.
 
 // Written by `go generate ./sdk/abi` from the package of that name.
 

@@ -92,12 +92,12 @@ export class Init {
 }
 
 /** Performs a request. */
-export function fetch(url: string, init: Init = {}): Response {
+export function fetch(url: string, init: Init = new Init()): Response {
   return startFetch(url, init).response();
 }
 
 /** Starts a request and returns at once, so that several can run concurrently. */
-export function startFetch(url: string, init: Init = {}): Pending {
+export function startFetch(url: string, init: Init = new Init()): Pending {
   const request = encodeRequest(url, init);
   return new Pending(hostFetch(request.dataStart, request.byteLength));
 }
@@ -111,12 +111,12 @@ export class FetchOptions extends Init {
 }
 
 /** Like fetch, with further options. The response also has its trailers. */
-export function fetchWith(url: string, options: FetchOptions = {}): Response {
+export function fetchWith(url: string, options: FetchOptions = new FetchOptions()): Response {
   return startFetchWith(url, options).response();
 }
 
 /** Like startFetch, with further options. The response also has its trailers. */
-export function startFetchWith(url: string, options: FetchOptions = {}): Pending {
+export function startFetchWith(url: string, options: FetchOptions = new FetchOptions()): Pending {
   const request = encodeRequest(url, options);
   const lines = bytes(headLine(`timeout-ms: ${options.timeout}`) + headLine(`redirect: ${options.redirect}`));
   const handle = hostFetchWith(request.dataStart, request.byteLength, lines.dataStart, lines.byteLength);

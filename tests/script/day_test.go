@@ -18,7 +18,7 @@ import (
 
 const (
 	dayService = `version: 1
-listen: { http: { address: "${HTTP}" }, admin: { address: "${ADMIN}" } }
+listen: { http: { address: "${HTTP}", tenant-api: true }, admin: { address: "${ADMIN}" } }
 redis: { addresses: ["${REDIS}"], command-timeout: 30s }
 deploy: { key: 0123456789abcdef0123456789abcdef, dir: state }
 auth: { tokens: { operator: { sha256: "${DIGEST}", scopes: [admin] } } }
@@ -90,7 +90,7 @@ func TestDevelopersDay(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(prices) // the loader reports a broken response
 	}))
 	t.Cleanup(origin.Close)
-	binary, credentials := filepath.Join(binaries, "cocache-run"), createTenant(t, origin.URL)
+	binary, credentials := filepath.Join(binaries, "cocache-run"), createTenant(t, origin.URL, fmt.Sprintf(dayTenant, origin.URL))
 
 	t.Run("TypeScript", func(t *testing.T) {
 		t.Parallel()
@@ -144,14 +144,14 @@ func TestDevelopersDay(t *testing.T) {
 }
 
 // createTenant does the operator's part, and returns the environment of the tenant's developer.
-func createTenant(t *testing.T, origin string) []string {
+func createTenant(t *testing.T, origin, definition string) []string {
 	const token = "the-token-of-the-operator-0123456789"
 	binary := filepath.Join(binaries, "cocache-run")
 	operator := servicetest.Shell{Dir: t.TempDir(), Env: []string{"COCACHE_ADMIN_TOKEN=" + token, "ORIGIN=" + origin,
 		"REDIS=" + redistest.Start(t).Addr, fmt.Sprintf("DIGEST=%x", sha256.Sum256([]byte(token)))}}
 	service := operator.Serve(t, binary, servicetest.WriteFile(t, operator.Dir, "config.yaml", dayService))
 	operator.Env = append(operator.Env, "COCACHE_ADMIN="+service.Admin)
-	operator.Run(t, binary, "tenant", "apply", "shop", servicetest.WriteFile(t, operator.Dir, "shop.yaml", fmt.Sprintf(dayTenant, origin)))
-	issued := operator.Run(t, binary, "token", "issue", "shop", "developer", "--scopes", "read,write,deploy,observe")
+	operator.Run(t, binary, "tenant", "apply", "shop", servicetest.WriteFile(t, operator.Dir, "shop.yaml", definition))
+	issued := operator.Run(t, binary, "token", "issue", "shop", "developer", "--scopes", "read,write,deploy,observe,manage")
 	return []string{"COCACHE_ADDRESS=" + service.HTTP, "COCACHE_TOKEN=" + strings.TrimSpace(issued)}
 }

@@ -12,10 +12,15 @@ import (
 
 	"github.com/cocache/cocache/host/author"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
+// recentScript runs as a loader's import, so editors must accept it.
+const recentScript = `import text from "./page.html"
+export const all = [[text].at(-1), Object.groupBy([1], String), Array.fromAsync([1]), new Set([1]).union(new Set([2]))]`
+
 // TestTemplates has each template of `loader new` build itself and pass the test
-// that it comes with. A Wasm template then gets a library.
+// that it comes with. Its README is then followed, and a Wasm template gets a library.
 func TestTemplates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds loaders in several languages")
@@ -31,10 +36,14 @@ func TestTemplates(t *testing.T) {
 				! grep -E 'cocache\.(fetch_with|trailers|details)' report; }`)
 			switch name {
 			case "js", "ts":
+				servicetest.WriteFile(t, b.dir, "recent."+name, recentScript)
 				b.run(t, "npm test --no-update-notifier && npm run typecheck --no-update-notifier")
+			case "assemblyscript":
+				b.run(t, "npx tsc --noEmit")
 			case "c", "go", "rust":
 				b.run(t, "cmp loader.wasm "+filepath.Join(newProject(t, name).dir, "loader.wasm")) // built in another directory
 			}
+			t.Run("README", func(t *testing.T) { b.followREADME(t, name) })
 			for _, c := range libraryCases[name] {
 				t.Run("library in "+c.name, func(t *testing.T) { b.testLibrary(t, c) })
 			}
