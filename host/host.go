@@ -180,7 +180,8 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		Invalidations: invalidations})
 	keyStats := keystats.New(self.ID)
 	errorCounter := &access.ErrorCounter{Counts: new(answers.Counter), Owners: h.catalog, Log: log,
-		IsConfigured: func(name string) bool { return h.registry.View().IsConfigured(name) }}
+		IsConfigured: func(name string) bool { return h.registry.View().IsConfigured(name) },
+		Counted:      func(scope, code string) { h.registry.View().CountClientError(scope, code) }}
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened, LocalBudget: h.local.Budget,
 		Memory: h.local.Measure, Resources: resources, Invalidations: invalidations, KeyStats: keyStats, Errors: errorCounter,

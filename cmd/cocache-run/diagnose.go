@@ -23,10 +23,12 @@ type finding struct {
 	Evidence        []string
 }
 
-type frequentKeys []struct {
+type frequentKey struct {
 	Text      string
 	PerSecond float64
 }
+
+type frequentKeys []frequentKey
 
 type diagnosis struct {
 	Headline string
@@ -126,6 +128,7 @@ func (d *diagnosis) text() string {
 }
 
 func (keys frequentKeys) text(title string) string {
+	keys = slices.DeleteFunc(keys, func(key frequentKey) bool { return key.PerSecond < 0.005 }) // which would show as 0.00
 	if len(keys) == 0 {
 		return ""
 	}

@@ -56,7 +56,7 @@ func (c *call) describe() *problem.Problem {
 func (c *call) stateOf(n *Namespace) NamespaceState {
 	state := NamespaceState{Name: c.client.NameOf(n.Name), Type: string(n.Type), Codec: string(n.Codec)}
 	counted := c.metrics.Figures(n.Name)
-	if n.Space != nil || counted.Responses != nil {
+	if n.Space != nil || counted.Responses != nil || counted.ClientErrors != nil {
 		state.Figures = &counted
 	}
 	if n.Loader != nil {

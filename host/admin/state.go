@@ -119,7 +119,7 @@ type NamespaceState struct {
 	Type    string           `json:"type"`
 	Codec   string           `json:"codec,omitempty"`
 	Loader  *LoaderHealth    `json:"loader,omitempty"`  // nil without one
-	Figures *figures.Figures `json:"figures,omitempty"` // nil for a join, until a route has used it
+	Figures *figures.Figures `json:"figures,omitempty"` // nil for a join, until a route has used it or a client has got an error
 	// NotCached describes the reasons in Figures.Passes, in an answer about one namespace only.
 	// The pointer keeps NamespaceState comparable.
 	NotCached *[]NotCached `json:"notCached,omitempty"`

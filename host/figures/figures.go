@@ -21,6 +21,7 @@ type Figures struct {
 	Passes           map[string]uint64            `json:"passes,omitempty"`           // requests through a route that were not cached, by reason
 	Responses        map[string]uint64            `json:"responses,omitempty"`        // of routes, by status class; nil before the first
 	LimitedResponses map[string]uint64            `json:"limitedResponses,omitempty"` // those of them that a limit caused, by its setting
+	ClientErrors     map[string]uint64            `json:"clientErrors,omitempty"`     // by code; includes requests that were refused before a read or write
 	Loads            Loads                        `json:"loads"`
 	Leases           map[string]uint64            `json:"leases"`
 	RemoteLeases     map[string]uint64            `json:"remoteLeases,omitempty"` // of caches

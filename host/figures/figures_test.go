@@ -130,7 +130,7 @@ func TestRecorder(t *testing.T) {
 // The page and other readers know the figures by these names.
 func TestJSON(t *testing.T) {
 	text, err := json.Marshal(filled(1))
-	const want = `{"reads":{"word":{"word":1}},"misses":{"word":1},"degradedReads":{"word":1},"expiredReads":{"word":1},"passes":{"word":1},"responses":{"word":1},"limitedResponses":{"word":1},"loads":{"outcomes":{"word":1},"inFlight":1,"queued":1,"suppressed":{"word":1},"openCircuits":1},` +
+	const want = `{"reads":{"word":{"word":1}},"misses":{"word":1},"degradedReads":{"word":1},"expiredReads":{"word":1},"passes":{"word":1},"responses":{"word":1},"limitedResponses":{"word":1},"clientErrors":{"word":1},"loads":{"outcomes":{"word":1},"inFlight":1,"queued":1,"suppressed":{"word":1},"openCircuits":1},` +
 		`"leases":{"word":1},"remoteLeases":{"word":1},"fills":{"word":1},"writes":{"word":{"word":1}},"retries":1,"rejectedWrites":1,"refreshes":{"word":1},"resets":{"word":1},` +
 		`"invalidations":{"sent":1,"received":1,"pending":1,"dropped":1},"waiters":1,"l2":{"entries":1,"bytes":1,"evictions":1,"renewals":1},"rateLimited":1,"inflightLimited":1,` +
 		`"times":{"reads":{"word":{"count":1,"nanoseconds":1}},"loads":{"count":1,"nanoseconds":1},"leaseWaits":{"count":1,"nanoseconds":1}},` +

@@ -51,6 +51,7 @@ func (f Figures) with(g Figures, c counter, now gauge) Figures {
 		Misses:       c.words(f.Misses, g.Misses),
 		ExpiredReads: c.words(f.ExpiredReads, g.ExpiredReads), Passes: c.words(f.Passes, g.Passes),
 		Responses: c.words(f.Responses, g.Responses), LimitedResponses: c.words(f.LimitedResponses, g.LimitedResponses),
+		ClientErrors: c.words(f.ClientErrors, g.ClientErrors),
 		Loads: Loads{Outcomes: c.words(f.Loads.Outcomes, g.Loads.Outcomes),
 			Suppressed: c.words(f.Loads.Suppressed, g.Loads.Suppressed), OpenCircuits: now.int(f.Loads.OpenCircuits, g.Loads.OpenCircuits),
 			InFlight: now.int(f.Loads.InFlight, g.Loads.InFlight), Queued: now.int(f.Loads.Queued, g.Loads.Queued)},

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/service/answers"
 	"github.com/cocache/cocache/host/internal/service/totals"
 )
 
@@ -39,7 +40,7 @@ type Row struct {
 	Loads    float64       `json:"loads"`
 	Failed   float64       `json:"failedLoads"`     // share of the loads
 	LoadTime time.Duration `json:"loadNanoseconds"` // of one, on average
-	Errors   float64       `json:"errors"`          // of reads, or of routes
+	Errors   float64       `json:"errors"`          // requests that failed or were refused
 	Waiting  int           `json:"waiting"`         // readers
 	Copies   int           `json:"copies"`
 	Loader   string        `json:"loader,omitempty"` // its health; empty without one
@@ -106,10 +107,10 @@ func rowOf(ns admin.NamespaceState, before figures.Figures, seconds float64) Row
 		return row
 	}
 	f := ns.Figures.Minus(before)
-	t := totals.Of(f)
+	t := totals.Of(f).Since(totals.Counts{}) // which leaves out failed retries
 	reads, loads := float64(t.Reads), float64(t.Loads)
 	row.Reads, row.Writes, row.Loads = reads/seconds, float64(t.Writes)/seconds, loads/seconds
-	row.Errors = float64(t.Errors()) / seconds
+	row.Errors = float64(failures(t, f.ClientErrors)) / seconds
 	if loads > 0 {
 		row.Failed = float64(t.FailedLoads) / loads
 	}
@@ -124,6 +125,15 @@ func rowOf(ns admin.NamespaceState, before figures.Figures, seconds float64) Row
 		row.StoredBytes = &storage.UsedBytes
 	}
 	return row
+}
+
+// failures counts what the admin page shows as failed.
+func failures(t totals.Counts, clientErrors map[string]uint64) uint64 {
+	var errors answers.Counts
+	for code, n := range clientErrors {
+		errors = append(errors, answers.Count{Code: code, N: n})
+	}
+	return t.ErrorsWith(errors.Beyond(t.FailedReads+t.FailedWrites)) + t.FailedWrites
 }
 
 // Text is the table with a line about the service above it. What may be cut off on the

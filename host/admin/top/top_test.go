@@ -68,7 +68,7 @@ func TestRetriesAndRejectedLoadsDoNotCount(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := Rows(snapshot(0), snapshot(1, admin.NamespaceState{Name: "users", Figures: &received}), ByName)[0]
-	if want := (Row{Name: "users", Writes: 3, Loads: 4, Failed: 0.25}); got != want {
+	if want := (Row{Name: "users", Writes: 3, Loads: 4, Failed: 0.25, Errors: 3}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
@@ -124,4 +124,14 @@ func TestLive(t *testing.T) {
 			t.Errorf("%v; the terminal is left as %q", err, out.String())
 		}
 	})
+}
+
+func TestErrorsAreTheFailuresOfTheAdminPage(t *testing.T) {
+	f := counts(10, 0, 0, 2)
+	f.Writes["put"]["not-sent"] = 1
+	// The namespace has counted the failed reads and the failed write too.
+	f.ClientErrors = map[string]uint64{"loader-failed": 2, "write-failed": 1, "rate-limited": 20, "forbidden": 7}
+	if rows := Rows(snapshot(0), snapshot(10, admin.NamespaceState{Name: "users", Figures: f}), ByLoads); rows[0].Errors != 3 {
+		t.Errorf("%v errors per second, want 3", rows[0].Errors)
+	}
 }

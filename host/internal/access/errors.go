@@ -42,13 +42,15 @@ type Owners interface {
 	FormerToken(digest tenant.Digest) (_ *tenant.Token, revoked bool)
 }
 
-// ErrorCounter counts the errors of one instance. All exported fields are required.
+// ErrorCounter counts the errors of one instance. All exported fields but Counted are required.
 type ErrorCounter struct {
 	Counts *answers.Counter
 	Owners Owners
 	// IsConfigured reports whether the configuration has a namespace.
 	IsConfigured func(name string) bool
 	Log          *slog.Logger
+	// Counted is told of each error that is a failure in its scope, which may be a namespace.
+	Counted func(scope, code string)
 
 	endedNotice notice.Notice
 }
@@ -105,6 +107,9 @@ func (e *ErrorCounter) count(who Client, p *problem.Problem, class answers.Class
 		count.Detail = "the token sees no namespace " + who.Namespace
 	}
 	e.Counts.Add(scope, count)
+	if e.Counted != nil {
+		e.Counted(scope, p.Code)
+	}
 }
 
 // namespaceName keeps other text out of findings.

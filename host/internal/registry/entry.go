@@ -176,6 +176,7 @@ func (e *entry) setQuotas(ns config.Namespace) {
 func (e *entry) figures() figures.Figures {
 	v, own := e.active(), e.counters.Figures()
 	own.Responses, own.LimitedResponses = e.responses.snapshot()
+	own.ClientErrors = e.responses.clientErrors()
 	if v.Space == nil {
 		return own
 	}

@@ -13,7 +13,7 @@ import (
 
 var statusClasses = [...]string{"1xx", "2xx", "3xx", "4xx", "5xx"}
 
-// responses counts what the routes of a namespace have answered.
+// responses counts what the routes of a namespace have answered, and the errors of its clients on every listener.
 type responses struct {
 	byClass            [len(statusClasses)]atomic.Uint64
 	notFound, refusals atomic.Uint64 // the latter without those of the service's own limits
@@ -21,6 +21,7 @@ type responses struct {
 
 	mu      sync.Mutex
 	byLimit map[string]uint64 // guarded by mu
+	byCode  map[string]uint64 // guarded by mu
 }
 
 // snapshot returns nil before the first response, and then every class, so that the first 5xx is an increase.
@@ -67,17 +68,45 @@ func (e *entry) countResponse(status int, limit string) {
 // CountResponse counts the response to a request that has not acquired its route's namespace. It
 // does not open a closed namespace, which has no figures.
 func (v *View) CountResponse(namespace string, status int, limit string) {
-	var e *entry
-	if name := nsname.Parse(namespace); name.Tenant == "" {
-		e = v.find(name.Local)
-	} else if t := v.registry.tenants.find(name.Tenant); t != nil {
-		e = t.current(name)
-	}
-	if e != nil {
+	if e := v.findOpen(namespace); e != nil {
 		e.countResponse(status, limit)
 		if limit != "" {
 			e.causes.Add(cause.Refused.With(limit))
 		}
 		e.released.Store(true) // so that it is not Quiet
 	}
+}
+
+// CountClientError counts an error code in the figures of a namespace, if that is open.
+func (v *View) CountClientError(namespace, code string) {
+	e := v.findOpen(namespace)
+	if e == nil {
+		return
+	}
+	r := &e.responses
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.byCode == nil {
+		r.byCode = map[string]uint64{}
+	}
+	r.byCode[code]++
+}
+
+// clientErrors returns nil before the first error.
+func (r *responses) clientErrors() map[string]uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.byCode)
+}
+
+// findOpen returns nil unless a namespace of that name is open.
+func (v *View) findOpen(namespace string) *entry {
+	name := nsname.Parse(namespace)
+	if name.Tenant == "" {
+		return v.find(name.Local)
+	}
+	if t := v.registry.tenants.find(name.Tenant); t != nil {
+		return t.current(name)
+	}
+	return nil
 }

@@ -42,8 +42,9 @@ export function keysCard(name) {
   /** @type {[string, Api.FrequentKey[] | undefined][]} */
   const lists = [["Keys most read", keys.read], ["Keys most missed", keys.missed], ["Keys most invalidated or written", keys.invalidated],
     ["Tags most missed", tags.missed], ["Tags most invalidated", tags.invalidated]]
-  return lists.some(([, list]) => list) && card({ id: "keys", title: "Keys and tags", aside: "estimated, last minute" },
-    lists.map(([title, list]) => list && table(title, [
+  const shown = lists.map(([title, list = []]) => ({ title, list: list.filter((key) => key.perSecond >= 0.005) })).filter(({ list }) => list.length > 0)
+  return shown.length > 0 && card({ id: "keys", title: "Keys and tags", aside: "estimated, last minute" },
+    shown.map(({ title, list }) => table(title, [
       { title, cell: (key) => h("code", {}, key.text) },
       { title: "Per second", class: "number", cell: (key) => key.perSecond.toFixed(2) },
     ], list.slice(0, SHOWN_KEYS))))

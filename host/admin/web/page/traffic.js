@@ -69,7 +69,6 @@ export const columns = {
   reads: column("reads", "Reads/s", (t) => t.readsPerSecond, rate),
   hitRatio: column("hits", "Hit ratio", hitRatio, percent, { hint: "Reads answered from memory or Redis", class: "secondary" }),
   errors: column("errors", "Failed", failures, count, { hint: "Requests that failed or were refused in the last minute", alarm: true }),
-  limited: column("limited", "Limited", (t) => t.limited ?? 0, count, { hint: "Rejected by a limit or quota in the last minute", class: "tertiary" }),
   writes: column("writes", "Writes/s", (t) => t.writesPerSecond, rate, { hint: "Including invalidations", class: "tertiary" }),
   loads: column("loads", "Loads/s", (t) => t.loadsPerSecond, rate, { class: "tertiary" }),
   loadP50: column("load-p50", "Load p50", (t) => t.loadLatency?.p50, latency, { class: "tertiary" }),

@@ -126,13 +126,7 @@ type Service struct {
 func (s *Service) Of(ns *Namespace) Report {
 	e := examine(ns, s)
 	r := Report{Namespace: ns.Name, Headline: e.headline(), Figures: ns.figures(), Notes: s.notes()}
-	var total float64
-	for _, c := range e.causes {
-		total += c.N
-	}
-	for _, c := range e.causes {
-		r.Causes = append(r.Causes, Cause{string(c.Cause.Code()), c.Cause.Subject(), c.N / total})
-	}
+	r.Causes = e.shares()
 	r.Findings = e.find()
 	if ns.Traffic.Reads > 0 {
 		r.HitRatio = &e.hitRatio

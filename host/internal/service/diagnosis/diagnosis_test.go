@@ -275,3 +275,24 @@ func TestSlowLoadsOfTheProxyAreSlowBodies(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 }
+
+func TestExpiriesAreListedWithoutASubject(t *testing.T) {
+	ns := cacheWith(900, cause.TTLOfNamespace)
+	ns.Causes.Add(cause.Count{Cause: cause.TTLOfNotFound, N: 100})
+	ns.KeyStats.Misses = keystats.Misses{New: 1, Expired: 3}
+	want := []Cause{{Cause: "expired", Share: 0.75}, {Cause: "new", Share: 0.25}}
+	same := func(a, b Cause) bool {
+		return a.Cause == b.Cause && a.Subject == b.Subject && percent(a.Share) == percent(b.Share)
+	}
+	if got := serviceWith(fleetstats.View{}).Of(ns).Causes; !slices.EqualFunc(got, want, same) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestErrorsIncludeFailedWrites(t *testing.T) {
+	ns := cacheWith(1000, cause.Missing)
+	ns.Traffic.Requests, ns.Traffic.FailedWrites = 2000, 500
+	if got := serviceWith(fleetstats.View{}).Of(ns).Figures[0]; got != (Figure{Name: "Errors", Now: "25%"}) {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -74,7 +74,29 @@ func (e *examination) divide() {
 			e.causes.Add(cause.Count{Cause: part, N: c.N * rate / sample.Sum()})
 		}
 	}
-	slices.SortFunc(e.causes, func(a, b cause.Count) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Cause, b.Cause)) })
+	slices.SortFunc(e.causes, byFrequency)
+}
+
+func byFrequency(a, b cause.Count) int {
+	return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Cause, b.Cause))
+}
+
+// shares lists the causes. It leaves out the subjects of expiries, because the sample does not say which TTLs have ended.
+func (e *examination) shares() (shares []Cause) {
+	var merged cause.Counts
+	var total float64
+	for _, c := range e.causes {
+		if c.Cause.Code() == cause.Expired {
+			c.Cause = cause.Expired
+		}
+		merged.Add(c)
+		total += c.N
+	}
+	slices.SortFunc(merged, byFrequency)
+	for _, c := range merged {
+		shares = append(shares, Cause{string(c.Cause.Code()), c.Cause.Subject(), c.N / total})
+	}
+	return shares
 }
 
 // take removes the matching causes, and returns their sum under the most frequent one.

@@ -141,8 +141,8 @@ func (ns *Namespace) figures() (all []Figure) {
 			continue
 		}
 		t := ns.trend(f)
-		if f.name == errorShare.name && ns.Traffic.Refused > 0 { // a refused request never becomes a read
-			t.now = ratio(ns.Traffic.FailedRequests, ns.Traffic.Requests)
+		if f.name == errorShare.name && ns.Traffic.Refused+ns.Traffic.FailedWrites > 0 { // neither is a read
+			t.now = ratio(ns.Traffic.FailedRequests+ns.Traffic.FailedWrites, ns.Traffic.Requests)
 		}
 		if t.isWorse {
 			all = append(all, Figure{f.name, f.text(t.now), f.text(t.before)})

@@ -64,10 +64,7 @@ type activity struct {
 	Refused uint64 `json:"refused,omitempty"`
 }
 
-// failedRequests does not add the 5xx responses of routes, because they may be failed reads or refusals too.
-func (a activity) failedRequests() uint64 {
-	return max(a.FailedReads+a.Refused, a.Responses.ServerErrors)
-}
+func (a activity) failedRequests() uint64 { return a.ErrorsWith(a.Refused) }
 
 // requests counts each key of a batch.
 func (a activity) requests() uint64 { return max(a.Reads+a.Writes+a.Refused, a.Responses.Sum()) }

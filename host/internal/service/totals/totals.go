@@ -108,7 +108,12 @@ func sum(counts map[string]uint64) (total uint64) {
 
 // Errors returns the failed reads, or the 5xx responses of routes if those are more. They are not
 // added, because a read that fails on a route is both.
-func (c Counts) Errors() uint64 { return max(c.FailedReads, c.Responses.ServerErrors) }
+func (c Counts) Errors() uint64 { return c.ErrorsWith(0) }
+
+// ErrorsWith is Errors, including the requests that were refused before they became a read or a write.
+func (c Counts) ErrorsWith(refused uint64) uint64 {
+	return max(c.FailedReads+refused, c.Responses.ServerErrors)
+}
 
 // FailedShare returns Errors as a share of the reads, or of the responses of routes if those are more.
 func (c Counts) FailedShare() float64 {
