@@ -3,6 +3,8 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cocache/cocache/host/author"
@@ -37,11 +39,25 @@ func describeTrials(member json.RawMessage) (lines []string) {
 		case len(t.Differences) == 0:
 			lines = append(lines, "  the live code returns the same")
 		default:
-			lines = append(lines, "  the live code's result differs in its "+strings.Join(t.Differences, ", ")+":", "    "+t.Live.String())
+			lines = append(lines, "  the live code's result differs in its "+describeDifferences(t.Differences)+":", "    "+t.Live.String())
 			lines = append(lines, t.Live.details("    ")...)
 		}
 	}
+	for i, line := range lines { // an error or a log entry may quote cached data too
+		lines[i] = strings.ReplaceAll(line, "\n", "\n      | ")
+	}
 	return lines
+}
+
+// describeDifferences quotes the paths into a part, because they have the names of a value's members.
+func describeDifferences(differences []string) string {
+	texts := slices.Clone(differences)
+	for i, text := range texts {
+		if strings.Contains(text, "/") {
+			texts[i] = strconv.Quote(text)
+		}
+	}
+	return strings.Join(texts, ", ")
 }
 
 // details returns the lines of the value, or of an error's stack.

@@ -31,14 +31,14 @@ type batch struct {
 }
 
 // beginBatch starts a batch if the token has a namespace that allows one.
-func (s *session) beginBatch() bool {
-	spaces := s.compatSpaces()
-	if len(spaces) == 0 {
-		return false
+func (s *session) beginBatch() error {
+	spaces, err := s.compatSpaces(errTransaction)
+	if err != nil {
+		return err
 	}
 	s.batch = &batch{held: map[*tenant.Inflight]*tenant.Held{}, fallback: spaces[0].Inflight}
 	s.identify()
-	return true
+	return nil
 }
 
 // discardBatch ends the batch, if there is one.

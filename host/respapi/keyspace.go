@@ -1,6 +1,7 @@
 package respapi
 
 import (
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,20 +32,27 @@ func needsCompat(what string) error {
 // isCompat reports whether a namespace has enabled listing, FLUSHDB and MULTI.
 func isCompat(space *directory.Namespace) bool { return space.RedisCompat && space.Keyspace != nil }
 
-// compatSpaces returns the token's namespaces with redis-compat, sorted by name.
-func (s *session) compatSpaces() []*directory.Namespace {
+// compatSpaces returns the token's namespaces with redis-compat, sorted by name. If there is none, it returns
+// why a namespace could not be examined, or else ifNone.
+func (s *session) compatSpaces(ifNone error) ([]*directory.Namespace, error) {
 	names := s.client.Token().Namespaces
 	if slices.Contains(names, tenant.All) {
 		names = s.view.Namespaces.Names()
 	}
 	var spaces []*directory.Namespace
 	for _, name := range names {
-		if space, refused := s.acquire(name); refused == nil && isCompat(space) {
+		switch space, refused := s.acquire(name); {
+		case refused == nil && isCompat(space):
 			spaces = append(spaces, space)
+		case refused != nil && refused.Status != http.StatusNotFound:
+			ifNone = refused
 		}
 	}
+	if len(spaces) == 0 {
+		return nil, ifNone
+	}
 	slices.SortFunc(spaces, func(a, b *directory.Namespace) int { return strings.Compare(a.Name, b.Name) })
-	return slices.Compact(spaces)
+	return slices.Compact(spaces), nil
 }
 
 // listing is one namespace's part of a SCAN, KEYS or DBSIZE.
@@ -70,9 +78,9 @@ func (k *call) listings(pattern string) ([]listing, error) {
 	if !ok {
 		return nil, refusal("ERR the pattern is longer than " + strconv.Itoa(glob.MaxBytes) + " bytes")
 	}
-	spaces := s.compatSpaces()
-	if len(spaces) == 0 {
-		return nil, needsCompat(k.cmd.name)
+	spaces, err := s.compatSpaces(needsCompat(k.cmd.name))
+	if err != nil {
+		return nil, err
 	}
 	literal := literalPrefix(pattern)
 	if target, _, err := s.find([]byte(literal)); err == nil && !isCompat(target) {
@@ -286,8 +294,8 @@ func (k *call) flush() (reply, error) {
 		return nil, errSyntax
 	}
 	s := k.session
-	if len(s.compatSpaces()) == 0 {
-		return nil, needsCompat(k.cmd.name)
+	if _, err := s.compatSpaces(needsCompat(k.cmd.name)); err != nil {
+		return nil, err
 	}
 	names := slices.Compact(slices.Clone(s.client.Token().Namespaces))
 	space, refused := s.acquire(names[0])

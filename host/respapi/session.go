@@ -29,8 +29,9 @@ type session struct {
 	claim  claim
 	writer *buffers.Client
 
-	refused transaction
-	batch   *batch // between MULTI and EXEC
+	refused    transaction
+	whyRefused error
+	batch      *batch // between MULTI and EXEC
 
 	// Until the next wait:
 	view   *View
@@ -251,7 +252,7 @@ func (s *session) prepare(k *call, name []byte) error {
 	switch cmd := k.cmd; {
 	case s.refused != none && !cmd.ends:
 		s.refused = pursued
-		return errTransaction
+		return s.whyRefused
 	case cmd.name == other:
 		return unknownCommand(name)
 	case !cmd.takes(len(k.args)):

@@ -15,11 +15,11 @@ const (
 )
 
 func (k *call) multi() (reply, error) {
-	if k.session.beginBatch() {
-		return writeOK, nil
+	err := k.session.beginBatch()
+	if err != nil {
+		k.session.refused, k.session.whyRefused = begun, err
 	}
-	k.session.refused = begun
-	return nil, errTransaction
+	return writeOK, err
 }
 
 // exec ends what MULTI began, and so does DISCARD.
@@ -31,5 +31,5 @@ func (k *call) exec() (reply, error) {
 		return nil, refusal("ERR " + strings.ToUpper(k.cmd.name) + " without MULTI")
 	}
 	k.session.refused = none
-	return nil, errTransaction
+	return nil, k.session.whyRefused
 }

@@ -94,15 +94,16 @@ func RequestFor(ctx context.Context, l *Loader, key string) (Request, bool) {
 }
 
 // LocatingHeaders returns the sorted header lines that WithHeaders needs for the scheme and the host of r.
-func LocatingHeaders(r *Request) (lines []string) {
+// refused has the sorted names of further headers that select its variant, and that WithHeaders does not accept.
+func LocatingHeaders(r *Request) (lines, refused []string) {
 	if r.site.host != "" {
-		return []string{"X-Forwarded-Host: " + r.site.host, "X-Forwarded-Proto: " + strings.TrimSuffix(r.site.scheme, "://")}
+		return []string{"X-Forwarded-Host: " + r.site.host, "X-Forwarded-Proto: " + strings.TrimSuffix(r.site.scheme, "://")}, nil
 	}
 	for name, values := range r.Header() {
 		switch {
 		case !locates(name) || r.isCredential(name) || r.isImplied(name, values):
 		case !slices.Contains(variantHeaders, name): // its value may be a client's secret
-			lines = append(lines, name+": ...")
+			refused = append(refused, name)
 		case name == "Forwarded":
 			if rest := withoutAddresses(strings.Join(values, ",")); rest != "" {
 				lines = append(lines, name+": "+rest)
@@ -112,5 +113,6 @@ func LocatingHeaders(r *Request) (lines []string) {
 		}
 	}
 	slices.Sort(lines)
-	return lines
+	slices.Sort(refused)
+	return lines, refused
 }

@@ -30,6 +30,19 @@ func (r *Request) isCredential(name string) bool {
 	return isCommonCredential(name) || r.route.credentialHeaders[hyphenated(name)]
 }
 
+// CredentialHeaders returns the names of the headers, other than Cookie, that make a client's request count as a user's.
+func CredentialHeaders(r *Request) (names []string) {
+	if r.client == nil {
+		return nil
+	}
+	for name := range r.client.Header {
+		if name != "Cookie" && r.isCredential(name) && !r.withholds(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func isCommonCredential(name string) bool {
 	switch name { // these cases spare most requests the search below
 	case "Authorization", "Cookie":

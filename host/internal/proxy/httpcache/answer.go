@@ -19,7 +19,7 @@ func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Pr
 	m := match{client: x}
 	err := x.find(ctx, &x.request, want, &m)
 	if m.found.Source != cache.FromL2 && x.request.IsAnonymous() {
-		x.passes.visitors.add(flagsOf(&x.request))
+		x.passes.visitors.add(adviceFor(&x.request))
 	}
 	if x.awaitedRoom && (m.verdict != httploader.Usable || m.isAnswered()) && !x.isHandler {
 		x.w.Holder().Drop() // the entry has gone meanwhile

@@ -33,6 +33,8 @@ type nameKind struct{ names, effect, remedy string }
 var (
 	cookiePasses = nameKind{"cookies", "passes",
 		"list those that the origin does not need in the route's cookies.ignore, or start the proxy with --ignore-cookie; never list a session cookie"}
+	headerPasses = nameKind{"credential headers", "passes",
+		"if a proxy adds one that the origin does not need, set it to \"\" in loader.http.headers; never do that with one that identifies a user"}
 	unlistedMisses = nameKind{"headers", "misses",
 		"list those that never change a response in the route's harmless-headers, or start the proxy with --harmless-header"}
 )
@@ -50,19 +52,24 @@ type routeCounts struct {
 	logged         bool
 }
 
-// countCookies counts a pass, and logs the cookies once they have caused most of its route's passes.
-func (x *exchange) countCookies(reason httploader.Reason) {
+// countCredentials counts a pass, and logs the names of cookies or headers once they have caused most of its route's passes.
+func (x *exchange) countCredentials(reason httploader.Reason) {
 	if reason == httploader.ReasonMethod {
 		return
 	}
-	var names []string
+	var cookies, headers []string
 	if reason == httploader.ReasonCredentials {
-		names = httploader.CredentialCookies(&x.request)
+		cookies = httploader.CredentialCookies(&x.request)
+		headers = httploader.CredentialHeaders(&x.request)
 	}
 	route := x.w.RouteName()
-	if toLog := x.cookies.count(route, names); toLog != "" {
+	if toLog := x.cookies.count(route, cookies); toLog != "" {
 		x.log.Warn("cookies cause most of the route's passes to the origin, because they count as credentials; "+cookiePasses.remedy,
 			"route", route, "cookies", toLog)
+	}
+	if toLog := x.credentials.count(route, headers); toLog != "" {
+		x.log.Warn("headers cause most of the route's passes to the origin, because they count as credentials; "+headerPasses.remedy,
+			"route", route, "headers", toLog)
 	}
 }
 

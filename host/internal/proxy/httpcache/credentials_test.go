@@ -205,3 +205,28 @@ func TestCookiesThatCausePassesAreNamed(t *testing.T) {
 		}
 	})
 }
+
+func TestHeadersOfAProxyThatPreventHitsAreNamed(t *testing.T) {
+	for header, want := range map[string]string{
+		"X-Forwarded-Client-Cert": "the credential headers X-Forwarded-Client-Cert cause most passes",
+		"X-Original-URL":          "no command can name theirs, because it depends on X-Original-Url;",
+	} {
+		t.Run(header, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				a := w.instance()
+				a.trusted = true
+				w.originSends(200, "a", cacheable)
+				for range 20 {
+					a.get("/a", "a", header+": SECRET")
+				}
+				e, err := a.URLs().Explain(context.Background(), "/a")
+				if err != nil || !strings.Contains(e.Why, want) || strings.Contains(e.Why+w.log.String(), "SECRET") || strings.Contains(e.Why, "--header") {
+					w.Errorf("%s: got %q, %v", header, e.Why, err)
+				}
+				if isLogged := strings.Count(w.log.String(), "headers="+header) == 1; isLogged != strings.Contains(want, "credential") {
+					w.Errorf("%s: the log has %s", header, w.log.String())
+				}
+			})
+		})
+	}
+}

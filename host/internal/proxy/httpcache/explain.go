@@ -26,7 +26,8 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if usesSlot(ctx, &r, entryIn(e)) {
 		e, _ = u.explainSlots(ctx, &r, e)
 	}
-	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.unlisted.explanation(unlistedMisses)
+	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.credentials.explanation(headerPasses) +
+		u.proxy.unlisted.explanation(unlistedMisses)
 	if warning := u.proxy.visitorWarning(&r); warning != "" {
 		e.Why += "\n" + warning
 	}

@@ -98,7 +98,7 @@ func (x *exchange) countPassedRead(reason httploader.Reason, err error, refused 
 func (x *exchange) countReason() {
 	if x.uncounted != httploader.Cacheable {
 		x.passes.byReason[x.uncounted].Add(1)
-		x.countCookies(x.uncounted)
+		x.countCredentials(x.uncounted)
 		x.uncounted = httploader.Cacheable
 	}
 }

@@ -31,19 +31,20 @@ type Proxy struct {
 	// ExpectsHTTPS reports that the proxy listener has TLS or trusted proxies. Set it before the first read.
 	ExpectsHTTPS bool
 
-	cache     *cache.Cache
-	loader    *httploader.Loader
-	namespace *directory.Namespace
-	policy    policy.Policy
-	log       *slog.Logger
-	warnings  notice.Notice
-	passes    *Passes
-	cookies   nameCounts // that cause passes
-	unlisted  nameCounts // headers that cause misses; see countUnlisted
-	values    headerValues
-	recentUse func() *recentUse // allocates it for the first URL with variants
-	isHandler bool
-	failed    func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
+	cache       *cache.Cache
+	loader      *httploader.Loader
+	namespace   *directory.Namespace
+	policy      policy.Policy
+	log         *slog.Logger
+	warnings    notice.Notice
+	passes      *Passes
+	cookies     nameCounts // that cause passes
+	credentials nameCounts // headers that cause passes
+	unlisted    nameCounts // headers that cause misses; see countUnlisted
+	values      headerValues
+	recentUse   func() *recentUse // allocates it for the first URL with variants
+	isHandler   bool
+	failed      func(ctx context.Context, key string, err error) // logs a failure of the origin outside a load
 
 	servesWebDAV atomic.Bool // see noteWebDAV
 }

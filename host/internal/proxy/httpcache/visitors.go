@@ -15,24 +15,38 @@ import (
 )
 
 const (
-	maxFlagsBytes = 1024
+	maxAdviceBytes = 1024
 	// rareShare is how many times more visits another variant needs, before a reader's counts as unused.
 	// Health checks often use the plain one.
 	rareShare = 10
 )
 
-// visitorCounts counts the requests that memory could not answer, by the flags with which a command gets their
+// visitorCounts counts the requests that memory could not answer, by the advice with which a command gets their
 // scheme and host. It is safe for concurrent use.
 type visitorCounts struct {
-	mu      sync.Mutex
-	all     int            // guarded by mu
-	byFlags map[string]int // guarded by mu
+	mu       sync.Mutex
+	all      int            // guarded by mu
+	byAdvice map[string]int // guarded by mu
 }
 
-// flagsOf returns those flags, quoted for a shell. Visitors choose the values, so it replaces what is not plain text.
-func flagsOf(r *httploader.Request) string {
+const (
+	useFlags   = "to name theirs, use "
+	useNoFlags = useFlags + "neither --https nor --header"
+)
+
+// adviceFor returns that advice, with flags that are quoted for a shell. Visitors choose the values, so it replaces what
+// is not plain text.
+func adviceFor(r *httploader.Request) string {
+	lines, refused := httploader.LocatingHeaders(r)
+	if len(refused) > 0 {
+		return "no command can name theirs, because it depends on " + strings.Join(refused, ", ") +
+			"; remove that at the proxy in front, or replace it in loader.http.headers"
+	}
+	if len(lines) == 0 {
+		return useNoFlags
+	}
 	var flags []string
-	for _, line := range httploader.LocatingHeaders(r) {
+	for _, line := range lines {
 		if line == "X-Forwarded-Proto: https" {
 			flags = slices.Insert(flags, 0, "--https")
 			continue
@@ -44,37 +58,37 @@ func flagsOf(r *httploader.Request) string {
 			return c
 		}, line)+"'")
 	}
-	return strings.Join(flags, " ")
+	return useFlags + strings.Join(flags, " ")
 }
 
-func (v *visitorCounts) add(flags string) {
+func (v *visitorCounts) add(advice string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.byFlags == nil {
-		v.byFlags = map[string]int{}
+	if v.byAdvice == nil {
+		v.byAdvice = map[string]int{}
 	}
-	if v.byFlags[flags] > 0 || len(v.byFlags) < maxCountedNames && len(flags) <= maxFlagsBytes {
-		v.byFlags[flags]++
+	if v.byAdvice[advice] > 0 || len(v.byAdvice) < maxCountedNames && len(advice) <= maxAdviceBytes {
+		v.byAdvice[advice]++
 	}
 	v.all++
 	if v.all == passesRemembered {
 		v.all /= 2
-		halve(v.byFlags)
+		halve(v.byAdvice)
 	}
 }
 
-// commonest returns the flags of most visits, unless own has nearly as many. isKnown is false before the first visit.
-func (v *visitorCounts) commonest(own string) (flags string, isKnown bool) {
+// commonest returns the advice for most visits, unless own has nearly as many. isKnown is false before the first visit.
+func (v *visitorCounts) commonest(own string) (advice string, isKnown bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if len(v.byFlags) == 0 {
+	if len(v.byAdvice) == 0 {
 		return own, false
 	}
-	flags = slices.MaxFunc(slices.Sorted(maps.Keys(v.byFlags)), func(a, b string) int { return cmp.Compare(v.byFlags[a], v.byFlags[b]) })
-	if v.byFlags[own]*rareShare > v.byFlags[flags] {
+	advice = slices.MaxFunc(slices.Sorted(maps.Keys(v.byAdvice)), func(a, b string) int { return cmp.Compare(v.byAdvice[a], v.byAdvice[b]) })
+	if v.byAdvice[own]*rareShare > v.byAdvice[advice] {
 		return own, true
 	}
-	return flags, true
+	return advice, true
 }
 
 // VariantWarning returns a message if the result of reading a key with this context may be of no use to visitors.
@@ -102,11 +116,11 @@ func (p *Proxy) VariantWarning(ctx context.Context, key string, found cache.Look
 
 // visitorWarning returns a message if the visitors have another scheme, or other forwarding headers, than r.
 func (p *Proxy) visitorWarning(r *httploader.Request) string {
-	own := flagsOf(r)
-	switch flags, isKnown := p.passes.visitors.commonest(own); {
-	case flags != own:
-		return "most visitors of this instance get another variant; to name theirs, use " + cmp.Or(flags, "neither --https nor --header")
-	case !isKnown && own == "" && p.ExpectsHTTPS:
+	own := adviceFor(r)
+	switch advice, isKnown := p.passes.visitors.commonest(own); {
+	case advice != own:
+		return "most visitors of this instance get another variant; " + advice
+	case !isKnown && own == useNoFlags && p.ExpectsHTTPS:
 		return "this is the variant for plain HTTP, but the proxy listener has TLS or trusted proxies; to name that of https visitors, use --https"
 	}
 	return ""
