@@ -182,6 +182,14 @@ func (r *read) recordInput(call *loaderCall, item *Item) {
 	call.inputs.Add(Forever, true, r.basis.witnesses...)
 }
 
+// DependOnUnstored records that the loader call with this context, if any, has read something that no tier holds.
+// Its result is then not stored either (I23). It is for the service's HTTP cache, like DependOn.
+func DependOnUnstored(ctx context.Context) {
+	if call := loaderCallOf(ctx); call != nil && call.inputs != nil {
+		call.inputs.Add(0, false)
+	}
+}
+
 // track attaches tags and dependencies to a loaded result.
 func (l *load) track(tags []string, deps witness.Dependencies) {
 	l.value.Renews = l.mode != modeReload // a forced reload counts as an invalidation (I26)

@@ -70,6 +70,7 @@ func (w *world) options(instead *instance) (cache.Options, *stagedL1) {
 		client.Close()
 	})
 	o.Node, o.Feed = entry.NewNodeID(), feed
+	o.Group = w.group
 	staged := &stagedL1{Namespace: client.Namespace("api", o.Node)}
 	o.L1 = staged
 	return o, staged

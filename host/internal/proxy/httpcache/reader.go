@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/internal/caller"
 	"github.com/cocache/cocache/internal/diagnosis/cause"
 	"github.com/cocache/cocache/internal/httploader"
+	"github.com/cocache/cocache/internal/httpvalue"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -147,6 +148,9 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want, reas
 	} else if m.verdict != httploader.Usable {
 		*reason = m.passReason(&r)
 	}
+	if m.private != nil || m.entry.Flags&httpvalue.FlagValidate != 0 { // the recorded entry is only a marker
+		cache.DependOnUnstored(ctx)
+	}
 	switch {
 	case m.private != nil && p.isHandler:
 		return lookupOfOwn(m.private.Value), nil
@@ -161,6 +165,7 @@ func (p *Proxy) readPlain(ctx context.Context, key string, want cache.Want, reas
 
 // readOrigin returns the origin's response as a value that is not stored. resp is nil unless it has arrived already.
 func (p *Proxy) readOrigin(ctx context.Context, r *httploader.Request, resp *httploader.Response) (cache.Lookup, error) {
+	cache.DependOnUnstored(ctx) // also if the request fails, because the loader may then return a fallback
 	value, err := p.loader.Uncached(ctx, r, resp)
 	if err != nil {
 		return cache.Lookup{}, err

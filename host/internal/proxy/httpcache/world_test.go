@@ -33,6 +33,7 @@ type world struct {
 	redis       *embedded.Server
 	policy      policy.Policy
 	config      httploader.Config
+	group       *cache.Group // of the next instances; may be nil
 	failures    atomic.Int32 // that instances have logged
 	log         capture.Buffer
 	unreachable atomic.Bool // the origin refuses connections
