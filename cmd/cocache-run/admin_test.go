@@ -157,12 +157,25 @@ func TestTokenFile(t *testing.T) {
 	}
 }
 
+func TestWhitespaceAroundATokenOrAnAddress(t *testing.T) {
+	s := newService(t, 202, nil)
+	t.Setenv("COCACHE_ADMIN", s.URL+"\n")
+	t.Setenv("COCACHE_ADMIN_TOKEN", " secret\r\n")
+	if code, _, err := call(t, "", "drain"); code != 0 || s.asked[0] != "POST drain Bearer secret" {
+		t.Errorf("exit %d, %s; asked %q", code, err, s.asked)
+	}
+	t.Setenv("COCACHE_ADMIN_TOKEN", "secret\nother")
+	if code, _, err := call(t, "", "drain"); code != 2 || !strings.Contains(err, "COCACHE_ADMIN_TOKEN: the token has") || strings.Contains(err, "secret") {
+		t.Errorf("two lines: exit %d, %s", code, err)
+	}
+}
+
 func TestTokens(t *testing.T) {
 	code, token, digest := call(t, "", "token", "new")
 	if code != 0 || !strings.HasPrefix(token, "cck_") || !strings.HasPrefix(digest, "sha256: [") {
 		t.Fatalf("exit %d: %s%s", code, token, digest)
 	}
-	code, hash, _ := call(t, token, "token", "hash") // with its line break
+	code, hash, _ := call(t, " "+token, "token", "hash") // with its line break
 	if code != 0 || !strings.Contains(digest, strings.TrimSpace(hash)) || len(hash) != 65 {
 		t.Errorf("exit %d: the digest is %s, and was %s", code, hash, digest)
 	}

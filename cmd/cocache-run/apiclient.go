@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"unicode"
 
 	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/config/files"
@@ -26,13 +27,17 @@ type apiClient struct {
 
 // newAPIClient reads the token. It sends nothing.
 func newAPIClient(l listener, address, tokenFile string, printJSON bool) (*apiClient, error) {
-	token := os.Getenv(l.tokenVariable)
+	token, source := os.Getenv(l.tokenVariable), l.tokenVariable
 	if tokenFile != "" {
 		text, err := os.ReadFile(tokenFile)
 		if err != nil {
 			return nil, fmt.Errorf("--token-file: %w", err)
 		}
-		token = strings.TrimSpace(files.Text(text))
+		token, source = files.Text(text), "--token-file"
+	}
+	address, token = strings.TrimSpace(address), strings.TrimSpace(token) // files and Kubernetes Secrets often end in a line break
+	if strings.ContainsFunc(token, unicode.IsControl) {
+		return nil, misuse("%s: the token has several lines or a control character; give only the token", source)
 	}
 	c, err := client.New(address, token)
 	if err != nil {

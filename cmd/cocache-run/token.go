@@ -60,7 +60,7 @@ func (t tokenHash) Run(in *streams) error {
 
 func readToken(in *streams) (string, error) {
 	token, err := readHidden(in, "token", maxToken)
-	return strings.TrimRight(token, "\r\n"), err
+	return strings.TrimSpace(token), err
 }
 
 func digestOf(token string) string {
