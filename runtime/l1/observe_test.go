@@ -47,7 +47,7 @@ func TestTrouble(t *testing.T) {
 		"LOADING Redis is loading the dataset in memory": "Redis is loading its data (LOADING)", "BUSY Redis is busy": "Redis is busy running a script (BUSY)",
 		"READONLY You can't write": "Redis is a read-only replica (READONLY)", "NOPERM this user has no permissions": "the Redis ACL denies access to a command, key or channel (NOPERM)",
 		"CLUSTERDOWN The cluster is down": "some Redis Cluster slots are unavailable", "ERR unknown command 'eval'": "Redis rejected a command: unknown command 'eval'",
-		"NOAUTH Authentication required.":      "Redis requires authentication (NOAUTH)",
+		"NOAUTH Authentication required.":      "Redis requires authentication (NOAUTH); set redis.password",
 		"ERR max number of clients reached":    "Redis rejected a command: max number of clients reached",
 		"QUOTA exceeded: db.internal 10.0.0.1": "Redis rejected a command: QUOTA exceeded",
 		"":                                     "Redis is not responding",

@@ -124,20 +124,25 @@ func TestSentinelsHaveAPasswordOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	master := redistest.Start(t, "--requirepass", "its")
 	sentinel := redistest.StartSentinel(t, master, "requirepass theirs", "sentinel auth-pass "+redistest.MasterName+" its")
-	for _, c := range []struct{ master, password, want string }{
-		{redistest.MasterName, "theirs", ""},
-		{redistest.MasterName, "its", "WRONGPASS"},
-		{"other", "theirs", "No such master"},
+	for _, c := range []struct{ master, ofSentinel, ofMaster, reply, trouble string }{
+		{redistest.MasterName, "theirs", "its", "", ""},
+		{redistest.MasterName, "its", "its", "WRONGPASS", "correct redis.sentinel.password"},
+		{redistest.MasterName, "", "its", "NOAUTH", "correct redis.sentinel.password"},
+		{redistest.MasterName, "theirs", "theirs", "WRONGPASS", "check redis.password"},
+		{redistest.MasterName, "theirs", "", "NOAUTH", "set redis.password"},
+		{"other", "theirs", "its", "No such master", rediserr.ErrNoPrimary.Error()},
 	} {
 		o := watched(sentinel)
-		o.Password, o.Sentinels = "its", Sentinels{Master: c.master, Password: c.password}
+		o.Password, o.Sentinels = c.ofMaster, Sentinels{Master: c.master, Password: c.ofSentinel}
 		client := Open(o)
-		if c.want == "" {
+		if c.reply == "" {
 			<-client.Ready()
 		}
 		err := client.Probe(ctx)
-		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want) || Trouble(err) != rediserr.ErrNoPrimary.Error()) {
+		if (err == nil) != (c.reply == "") {
 			t.Errorf("%+v: %v", c, err)
+		} else if err != nil && (!strings.Contains(err.Error(), c.reply) || !strings.Contains(err.Error(), c.trouble) || !strings.Contains(Trouble(err), c.trouble)) {
+			t.Errorf("%+v: %v, described as %s", c, err, Trouble(err))
 		}
 		client.Close()
 	}

@@ -80,8 +80,8 @@ var replies = map[string]Class{
 	"MOVED ":       {Kind: Cluster, Rerouting: true, Moved: true, reason: "Redis redirects commands to another cluster node (MOVED)"},
 	"ASK ":         {Kind: Cluster, Rerouting: true, reason: "Redis is migrating a hash slot (ASK)"},
 	"TRYAGAIN ":    {Kind: Cluster, Rerouting: true, reason: "Redis is migrating a hash slot (TRYAGAIN)"},
-	"NOAUTH ":      {Kind: Denied, AuthFailed: true, reason: "Redis requires authentication (NOAUTH)"},
-	"WRONGPASS ":   {Kind: Denied, AuthFailed: true, reason: "Redis authentication failed (WRONGPASS)"},
+	"NOAUTH ":      {Kind: Denied, AuthFailed: true, reason: "Redis requires authentication (NOAUTH); set redis.password"},
+	"WRONGPASS ":   {Kind: Denied, AuthFailed: true, reason: "Redis authentication failed (WRONGPASS); check redis.password and redis.username"},
 	"NOPERM ":      {Kind: Denied, reason: noPermission},
 
 	"max number of clients": {Kind: Connection, Outage: true},
@@ -108,6 +108,12 @@ func Classify(err error) Class {
 		return Class{Kind: Late}
 	}
 	return classifyNetwork(err)
+}
+
+// IsAuthFailure reports whether err is or wraps a reply that rejects the credentials.
+func IsAuthFailure(err error) bool {
+	reply, ok := errors.AsType[*rueidis.RedisError](err)
+	return ok && classifyReply(reply.Error()).AuthFailed
 }
 
 // scriptLocation matches what Redis 6 puts before the error of a command in a script. Only some of
@@ -150,7 +156,7 @@ func Describe(err error) string {
 		return "cocache needs the command " + refused.Command + " in scripts, but " + Describe(refused.Err)
 	}
 	for _, known := range []error{
-		ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode, ErrHashing, ErrStrayKey, ErrScanInterrupted, ErrSlotsMoving,
+		ErrSentinelAuth, ErrNoPrimary, ErrSlotsDown, ErrNotCluster, ErrClusterNode, ErrHashing, ErrStrayKey, ErrScanInterrupted, ErrSlotsMoving,
 	} {
 		if errors.Is(err, known) {
 			return known.Error()

@@ -15,6 +15,8 @@ var (
 	ErrLate         = errors.New("the command reached Redis after its deadline and was not executed")
 	ErrNoPrimary    = errors.New("the Redis sentinels did not report a primary")
 	ErrSlotsDown    = errors.New("some Redis Cluster slots are unavailable")
+	// ErrSentinelAuth accompanies ErrNoPrimary.
+	ErrSentinelAuth = errors.New("a Redis sentinel refused the credentials; set or correct redis.sentinel.password, which is separate from redis.password")
 	// ErrNotCluster is reported rather than picking one of several servers: without an election,
 	// two instances could pick different primaries and miss each other's invalidations.
 	ErrNotCluster = errors.New("the Redis server is not a cluster node: several addresses need a cluster or mode: sentinel; " +

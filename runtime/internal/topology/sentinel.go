@@ -75,6 +75,9 @@ func (s *Sentinels) query(ctx context.Context, sentinel rueidis.Client) (electio
 	b := sentinel.B()
 	replies := sentinel.DoMulti(ctx, b.Arbitrary("SENTINEL", "MASTER", s.name).Build(), b.SentinelGetMasterAddrByName().Master(s.name).Build())
 	state, err := replies[0].AsStrMap()
+	if rediserr.IsAuthFailure(err) {
+		err = fmt.Errorf("%w: %w", rediserr.ErrSentinelAuth, err)
+	}
 	if err != nil {
 		return election{}, err
 	}

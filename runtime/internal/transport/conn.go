@@ -71,6 +71,9 @@ func (c *Client) newConn(ctx context.Context) (*Conn, error) {
 	}
 	conn := &Conn{owner: c, addresses: addresses}
 	conn.Client, err = conn.NewClient(rueidis.ClientOption{ClientName: "cocache", ConnWriteTimeout: 2 * c.opts.Timeout, DisableCache: true, DialCtxFn: conn.dialCounted})
+	if rediserr.IsAuthFailure(err) {
+		err = fmt.Errorf("%s: %w", rediserr.Describe(err), err)
+	}
 	if err != nil {
 		return nil, err
 	}
