@@ -341,6 +341,9 @@ func (b loaderBench) Run(ctx context.Context, io *streams) error {
 	if b.JSON {
 		return writeJSON(io.out, result)
 	}
+	if result.Warnings != nil {
+		printLoggedWarnings(io, *result.Warnings)
+	}
 	_, err = fmt.Fprintln(io.out, escapeControls(result.String()))
 	return err
 }

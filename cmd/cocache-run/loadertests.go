@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"regexp"
 	"strings"
 
@@ -45,6 +46,9 @@ func (t loaderTest) Run(ctx context.Context, io *streams) error {
 		if !t.JSON {
 			_, _ = fmt.Fprintln(io.out, escapeControls(describeTest(result)))
 		}
+		if !t.JSON && result.Passed {
+			printLoggedWarnings(io, result.Log)
+		}
 	}
 	if len(results) == 0 {
 		return fmt.Errorf("no test matches --run %q", t.Filter)
@@ -58,6 +62,15 @@ func (t loaderTest) Run(ctx context.Context, io *streams) error {
 		err = errors.Join(fmt.Errorf("%d of %d tests failed", failed, len(results)), err)
 	}
 	return err
+}
+
+// printLoggedWarnings is for calls that have succeeded, whose other lines are not shown.
+func printLoggedWarnings(io *streams, log []author.Line) {
+	for _, line := range log {
+		if line.Level == slog.LevelWarn {
+			_, _ = fmt.Fprintln(io.err, escapeControls(line.String()))
+		}
+	}
 }
 
 func describeTest(r author.TestResult) string {

@@ -18,18 +18,22 @@ type Bench struct {
 	P99       time.Duration `json:"p99Nanoseconds"`
 	// Cost has the fuel of one call on average.
 	capability.Cost
+	// Warnings are those of the first call that has logged any. A pointer keeps Bench comparable.
+	Warnings *[]Line `json:"warnings,omitempty"`
 }
 
 // Bench loads a key again and again for some time, and at least once. The first
 // load that fails ends it.
 func (l *Loader) Bench(ctx context.Context, key string, during time.Duration) (Bench, error) {
-	h, err := l.open(ctx, slog.New(slog.DiscardHandler), nil)
+	log := &lines{}
+	h, err := l.open(ctx, slog.New(log), nil)
 	if err != nil {
 		return Bench{}, l.advised(err)
 	}
 	defer h.close() // nothing is under way
 	ctx, usage := capability.Measure(ctx)
 	times, total := sample{every: 1}, time.Duration(0)
+	var warnings *[]Line
 	for total < during || times.seen == 0 {
 		began := time.Now()
 		if _, err := h.load(ctx, l.namespace, key); err != nil {
@@ -38,8 +42,11 @@ func (l *Loader) Bench(ctx context.Context, key string, during time.Duration) (B
 		took := time.Since(began)
 		times.add(took)
 		total += took
+		if logged := slices.DeleteFunc(log.take(), func(line Line) bool { return line.Level != slog.LevelWarn }); warnings == nil && len(logged) > 0 {
+			warnings = new(logged)
+		}
 	}
-	b := Bench{Calls: times.seen, PerSecond: float64(times.seen) / total.Seconds(), Cost: usage.Cost()}
+	b := Bench{Calls: times.seen, PerSecond: float64(times.seen) / total.Seconds(), Cost: usage.Cost(), Warnings: warnings}
 	b.P50, b.P99 = times.percentile(50), times.percentile(99)
 	b.Fuel /= int64(b.Calls)
 	return b, nil

@@ -253,6 +253,9 @@ func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
 // FetchBudget counts the requests of one load and the bytes that they bring. It
 // may be used by several goroutines at once.
 type FetchBudget struct {
+	// Log, if set before the first use, gets the failures of Do, Read and Query.
+	Log *Log
+
 	f          *Fetcher
 	memory     MemoryReserver // may be nil
 	preparing  sync.Mutex     // see prepare

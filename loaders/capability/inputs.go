@@ -51,6 +51,11 @@ func (f *Fetcher) KeyHasPlaceholder(ctx context.Context) bool {
 
 // Read reads another namespace for the call. r is nil if the loader may read none.
 func (b *FetchBudget) Read(ctx context.Context, r Reader, namespace, key string) (v Read, found bool, err error) {
+	defer func() {
+		if err != nil { // the name of the operation takes an allocation
+			b.Log.Failure(ctx, "get "+namespace, err)
+		}
+	}()
 	if r == nil {
 		return Read{}, false, fmt.Errorf("read namespace %.64q: %w; add it to loader.allow.namespaces", namespace, ErrDenied)
 	}
@@ -65,6 +70,7 @@ func (b *FetchBudget) Query(ctx context.Context, db Querier, q Query) ([]byte, e
 	result, err := db.Query(ctx, q)
 	b.noteBytes(result)
 	b.noteError(err)
+	b.Log.Failure(ctx, "query", err)
 	return result, err
 }
 

@@ -3,6 +3,7 @@ package capability
 import (
 	"bytes"
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -29,6 +30,8 @@ type Log struct {
 	mu    sync.Mutex
 	lines int       // guarded by mu; since began
 	began time.Time // guarded by mu
+
+	failures sync.Map // the lines of Failure, of which there are about maxLogLines at most
 }
 
 // NewLog makes the log of one call, with every 0, or that of a guest that runs on
@@ -47,6 +50,22 @@ func (l *Log) Line(ctx context.Context, level slog.Level, text string) {
 		l.to.Log(ctx, level, loader.Clean(text))
 	case n == maxLogLines+1:
 		l.to.Log(ctx, slog.LevelWarn, "the loader logs too much; dropping lines beyond the limit of 200")
+	}
+}
+
+// Failure logs why a request, a query or a read of the call has failed, because the guest may drop that error and
+// return an incomplete value. It leaves out a repetition, and an operation that was canceled. l and err may be nil.
+func (l *Log) Failure(ctx context.Context, operation string, err error) {
+	if l == nil || err == nil || ctx.Err() != nil || l.Full() {
+		return
+	}
+	cause := err.Error()
+	if e, ok := errors.AsType[*loader.Error](err); ok && e.Limit == "" {
+		cause = e.Message // Error would add "loader failed", although the loader may go on
+	}
+	text := loader.Clean(operation + " failed: " + cause)
+	if _, isRepeated := l.failures.LoadOrStore(text, nil); !isRepeated {
+		l.Line(ctx, slog.LevelWarn, text)
 	}
 }
 

@@ -104,7 +104,8 @@ func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
 // not allow it, with ErrBadRequest when it is none, with a *loader.Error of
 // kind Limited when a limit is hit, and else with a *NetworkError. That wraps
 // context.DeadlineExceeded after the request's own Timeout.
-func (b *FetchBudget) Do(ctx context.Context, r FetchRequest) (FetchResponse, error) {
+func (b *FetchBudget) Do(ctx context.Context, r FetchRequest) (resp FetchResponse, err error) {
+	defer func() { b.Log.Failure(ctx, "fetch", err) }()
 	if b.f == nil {
 		return FetchResponse{}, &deniedError{what: "fetch", setting: settingHTTP}
 	}
@@ -114,7 +115,7 @@ func (b *FetchBudget) Do(ctx context.Context, r FetchRequest) (FetchResponse, er
 		limited, cancel = context.WithTimeout(ctx, r.Timeout)
 		defer cancel()
 	}
-	resp, err := b.do(limited, r)
+	resp, err = b.do(limited, r)
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
 		err = &NetworkError{timeoutError(r.Timeout)}
 	}

@@ -30,6 +30,7 @@ var _ guest.Host = (*host)(nil)
 func (l *single) host(a *attempt, bodies capability.MemoryReserver, log *capability.Log) *host {
 	c := &l.spec.Capabilities
 	a.host = host{attempt: a, set: c, fetch: c.Fetch.BeginReserving(bodies), log: log}
+	a.host.fetch.Log = log
 	return &a.host
 }
 

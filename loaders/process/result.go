@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/cocache/cocache/loaders/internal/resultoption"
 	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/process/loaderv1"
@@ -87,7 +88,7 @@ func ttl(t *loaderv1.Ttl) (time.Duration, error) {
 		return 0, err
 	}
 	if after < time.Millisecond {
-		return 0, loader.Failf("the result's ttl is %v; omit it or use at least 1ms", after)
+		return 0, loader.Failf("the result's ttl is %v; omit it or use at least 1ms; %s", after, resultoption.NoStoreAdvice("NoStore (no_store)"))
 	}
 	return after, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/internal/httploader"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/httpresult"
+	"github.com/cocache/cocache/loaders/internal/resultoption"
 	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
@@ -293,7 +294,7 @@ func ttl(ms uint32) (time.Duration, error) {
 	case abi.TTLForever:
 		return loader.Forever, nil
 	case 0:
-		return 0, loader.Failf("the result's ttl is 0; use the namespace's default (0xFFFFFFFF) or return a no-store value (status 4)")
+		return 0, loader.Failf("the result's ttl is 0; %s", resultoption.NoStoreAdvice("the SDK's noStore (a no-store value, status 4)"))
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }

@@ -16,17 +16,43 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/support/decoy"
 )
 
-// mistake is a key of the fixtures, and what the error must say in every engine.
+// engines is a set of the kinds of fixtures.
+type engines uint8
+
+const (
+	scripts engines = 1 << iota
+	modules
+	plugins // of Extism
+)
+
+// effect is what becomes of a mistake.
+type effect uint8
+
+const (
+	refused effect = iota // the loader gets an error, which the log has too
+	ignored               // only the log names the cause
+	fatal                 // the call fails, and the service logs that
+)
+
+// mistake is a key of the fixtures, and the cause that every engine must name.
 type mistake struct {
 	name, key, cause string
 	kind             loader.Kind
-	timeout          time.Duration
+	effect           effect
+	only             engines // 0 means all
+	mistakeLimits
 }
 
-func mistakes(t *testing.T) ([]mistake, capability.Set) {
+type mistakeLimits struct {
+	timeout  time.Duration
+	requests int
+}
+
+func mistakes(t *testing.T) ([]mistake, func(requests int, log io.Writer) capability.Set) {
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/slow":
@@ -40,69 +66,118 @@ func mistakes(t *testing.T) ([]mistake, capability.Set) {
 		}
 	}))
 	t.Cleanup(origin.Close)
-	fetch, err := capability.NewFetcher(capability.FetchConfig{
-		Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, MaxBytes: 4096,
-	})
-	if err != nil {
-		t.Fatal(err)
+	grant := func(requests int, log io.Writer) capability.Set {
+		fetch, err := capability.NewFetcher(capability.FetchConfig{
+			Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, MaxBytes: 4096, MaxRequests: requests,
+			Secrets: map[string]capability.FetchSecret{"key": {Value: "the plug-in sends it"}},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = fetch.Close() })
+		return capability.Set{Log: slog.New(slog.NewTextHandler(log, nil)), Fetch: fetch}
 	}
-	t.Cleanup(func() { _ = fetch.Close() })
-	const short = time.Second
+	short, twoRequests := mistakeLimits{timeout: time.Second}, mistakeLimits{requests: 2}
+	const withSDK = scripts | modules
 	return []mistake{
 		{name: "misspelled secret", key: "fetch/" + origin.URL + "/?key={{secret:api_key}}", cause: `secret "api_key"`},
 		{name: "origin that is not allowed", key: "fetch/http://" + decoy.Address(t), cause: "loader.allow.http"},
 		{name: "relative URL", key: "fetch/users/7", cause: "the URL must be absolute"},
 		{name: "broken connection", key: "fetch/" + origin.URL + "/broken", cause: "EOF"},
 		{name: "redirect loop", key: "fetch/" + origin.URL + "/loop", cause: "redirected more than 10 times"},
+		{name: "many requests", key: "fetch/" + origin.URL + "/loop", cause: loader.LimitHTTPRequests, kind: loader.Limited, mistakeLimits: twoRequests},
 		{name: "large response", key: "fetch/" + origin.URL, cause: loader.LimitHTTPBytes, kind: loader.Limited},
-		{name: "namespace that is not allowed", key: "get/7", cause: "add it to loader.allow.namespaces"},
-		{name: "large value", key: "size/5000", cause: loader.LimitOutput, kind: loader.Limited},
-		{name: "slow origin", key: "fetch/" + origin.URL + "/slow", cause: "timed out while waiting for fetch", kind: loader.TimedOut, timeout: short},
-		{name: "endless loop", key: "spin", cause: "timed out while computing", kind: loader.TimedOut, timeout: short},
-	}, capability.Set{Log: slog.New(slog.DiscardHandler), Fetch: fetch}
+		{name: "namespace that is not allowed", key: "get/7", cause: "add it to loader.allow.namespaces", only: withSDK},
+		{name: "database that is not allowed", key: "query/select 1", cause: "add it to loader.allow.databases", only: withSDK},
+		{name: "large value in ctx.bytes", key: "bytes/5000", cause: loader.LimitOutput, kind: loader.Limited, only: scripts},
+
+		{name: "secret that is not exposed", key: "secret/key", cause: "no such secret with expose: true", effect: ignored, only: modules},
+		{name: "dropped error", key: "drop/error", cause: "unhandled rejection: no such luck (at answer fixture.ts:", effect: ignored, only: scripts},
+		{name: "unknown option", key: "option/tag", cause: `unknown option "tag"`, effect: ignored, only: scripts},
+		{name: "unknown var", key: "set/cocache.tag/a", cause: `unknown option "cocache.tag"`, effect: ignored, only: plugins},
+
+		{name: "elapsed TTL", key: "ttl-zero", cause: "without caching it", effect: fatal, only: withSDK},
+		{name: "elapsed TTL in a var", key: "set/cocache.ttl/-5s", cause: "without caching it", effect: fatal, only: plugins},
+		{name: "large value", key: "size/5000", cause: loader.LimitOutput, kind: loader.Limited, effect: fatal, only: withSDK},
+		{name: "slow origin", key: "fetch/" + origin.URL + "/slow", cause: "timed out while waiting for fetch", kind: loader.TimedOut,
+			effect: fatal, mistakeLimits: short},
+		{name: "endless loop", key: "spin", cause: "timed out while computing", kind: loader.TimedOut, effect: fatal, only: withSDK, mistakeLimits: short},
+	}, grant
+}
+
+// check loads the key, and again behind the prefix "catch/" if the fixture knows that.
+func (m *mistake) check(t *testing.T, l loader.Loader, log *capture.Buffer, canCatch bool) {
+	keys := []string{m.key}
+	if canCatch && m.effect == refused {
+		keys = append(keys, "catch/"+m.key)
+	}
+	for _, key := range keys {
+		before := len(log.String())
+		_, err := l.Load(t.Context(), loader.Request{Key: key})
+		e, failed := errors.AsType[*loader.Error](err)
+		if mustFail := m.effect != ignored && key == m.key; !mustFail && err != nil {
+			t.Errorf("%s: %s: %v", m.name, key, err)
+		} else if mustFail && (!failed || e.Kind != m.kind || !strings.Contains(e.Error(), m.cause)) {
+			t.Errorf("%s: got %v, want kind %v and %q", m.name, err, m.kind, m.cause)
+		}
+		logged := strings.ReplaceAll(log.String()[before:], `\"`, `"`)
+		if m.effect != fatal && strings.Count(logged, m.cause) != 1 {
+			t.Errorf("%s: %s: the log does not have %q once: %s", m.name, key, m.cause, logged)
+		}
+	}
 }
 
 func TestEnginesNameTheSameCause(t *testing.T) {
 	t.Parallel()
-	table, granted := mistakes(t)
-	check := func(t *testing.T, open func(timeout time.Duration) loader.Loader) {
-		loaders := map[time.Duration]loader.Loader{}
+	table, grant := mistakes(t)
+	check := func(t *testing.T, engine engines, canCatch bool, open func(time.Duration, capability.Set) loader.Loader) {
+		loaders, log := map[mistakeLimits]loader.Loader{}, new(capture.Buffer)
 		for _, m := range table {
-			if loaders[m.timeout] == nil {
-				loaders[m.timeout] = open(cmp.Or(m.timeout, time.Minute))
+			if m.only != 0 && m.only&engine == 0 {
+				continue
 			}
-			_, err := loaders[m.timeout].Load(t.Context(), loader.Request{Key: m.key})
-			if e, ok := errors.AsType[*loader.Error](err); !ok || e.Kind != m.kind || !strings.Contains(e.Error(), m.cause) {
-				t.Errorf("%s: got %v, want kind %v and %q", m.name, err, m.kind, m.cause)
+			if loaders[m.mistakeLimits] == nil {
+				loaders[m.mistakeLimits] = open(cmp.Or(m.timeout, time.Minute), grant(m.requests, log))
 			}
+			m.check(t, loaders[m.mistakeLimits], log, canCatch)
 		}
 	}
-	t.Run("JavaScript", func(t *testing.T) {
-		source, err := os.ReadFile("../js/testdata/fixture.ts")
-		if err != nil {
-			t.Fatal(err)
-		}
-		check(t, func(timeout time.Duration) loader.Loader {
-			l, err := js.Open(t.Context(), js.Spec{Name: "fixture.ts", Source: source, Codec: "raw", Isolation: js.Trusted,
-				Timeout: timeout, MaxOutput: 4096, Capabilities: granted})
+	for _, isolation := range []js.Isolation{js.Trusted, js.Process} {
+		t.Run("JavaScript/"+string(isolation), func(t *testing.T) {
+			source, err := os.ReadFile("../js/testdata/fixture.ts")
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { _ = l.Close() })
-			return l
+			check(t, scripts, true, func(timeout time.Duration, granted capability.Set) loader.Loader {
+				l, err := js.Open(t.Context(), js.Spec{Name: "fixture.ts", Source: source, Codec: "raw", Isolation: isolation, Worker: workerCommand,
+					Timeout: timeout, MaxOutput: 4096, Capabilities: granted})
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { _ = l.Close() })
+				return l
+			})
 		})
-	})
-	eachKit(t, func(t *testing.T, _ string, module []byte) {
-		check(t, func(timeout time.Duration) loader.Loader {
+	}
+	checkModule := func(t *testing.T, engine engines, canCatch bool, module []byte) {
+		check(t, engine, canCatch, func(timeout time.Duration, granted capability.Set) loader.Loader {
 			return mustOpen(t, Spec{Module: module, Timeout: timeout, MaxOutput: 4096, Capabilities: granted})
 		})
+	}
+	eachKit(t, func(t *testing.T, language string, module []byte) { checkModule(t, modules, language == "go", module) })
+	t.Run("Extism", func(t *testing.T) {
+		module, err := os.ReadFile("extism/testdata/assemblyscript/plugin.wasm")
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkModule(t, plugins, false, module)
 	})
 }
 
 func TestNoKeyOfABatchGetsAnothersCause(t *testing.T) {
-	table, granted := mistakes(t)
+	table, grant := mistakes(t)
 	secret, origin := table[0], table[1] // the SDKs have the same words for both
-	l := mustOpen(t, Spec{Module: built(t, "rust"), Capabilities: granted}).(loader.BatchLoader)
+	l := mustOpen(t, Spec{Module: built(t, "rust"), Capabilities: grant(0, io.Discard)}).(loader.BatchLoader)
 	errorsOf := func(a, b string) (string, string) {
 		out, err := l.LoadAll(t.Context(), []loader.Request{{Key: a}, {Key: b}})
 		if err != nil {

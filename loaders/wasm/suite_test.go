@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/loadertest"
 )
 
@@ -20,7 +22,15 @@ import (
 // the Go guest takes a minute.
 var library *Library
 
+var workerCommand = []string{os.Args[0], "js-worker"}
+
 func TestMain(m *testing.M) {
+	if slices.Equal(os.Args, workerCommand) {
+		if err := worker.Serve(); err != nil {
+			panic(err)
+		}
+		return
+	}
 	dir, err := os.MkdirTemp("", "wasm-")
 	if err != nil {
 		panic(err)

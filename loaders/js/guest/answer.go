@@ -10,9 +10,9 @@ import (
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/dop251/goja"
 
+	"github.com/cocache/cocache/loaders/internal/resultoption"
 	"github.com/cocache/cocache/loaders/js/encode"
 	"github.com/cocache/cocache/runtime/loader"
-	"github.com/cocache/cocache/runtime/units"
 )
 
 // answer is an object that stands for an outcome. It can be returned, and
@@ -50,16 +50,17 @@ func answerOf(o *goja.Object) (*answerObject, bool) {
 
 func (r *run) value(c goja.FunctionCall) goja.Value {
 	if response := c.Argument(0); web.IsResponse(response) {
-		if o := r.options(c.Argument(1)); o != nil && member(o, "contentType") != nil {
+		o := r.options("ctx.value", c.Argument(1), valueOptions)
+		if o != nil && member(o, "contentType") != nil {
 			panic(r.rt.NewTypeError("ctx.value: contentType does not apply to a Response; set its Content-Type header"))
 		}
-		return r.newAnswer(&answerObject{r.stored(nil, c.Argument(1)), response})
+		return r.newAnswer(&answerObject{r.stored(nil, o), response})
 	}
 	b, err := r.vs.Encode(c.Argument(0), r.script.Codec)
 	if err != nil {
 		r.throw(r.failure(err))
 	}
-	return r.answer(r.stored(b, c.Argument(1)))
+	return r.answer(r.stored(b, r.options("ctx.value", c.Argument(1), valueOptions)))
 }
 
 func (r *run) bytes(c goja.FunctionCall) goja.Value {
@@ -81,14 +82,14 @@ func (r *run) bytes(c goja.FunctionCall) goja.Value {
 	if err := encode.Check(b, r.script.Codec); err != nil {
 		panic(r.rt.NewTypeError("ctx.bytes: %s", err.Error()))
 	}
-	return r.answer(r.stored(slices.Clone(b), c.Argument(1)))
+	return r.answer(r.stored(slices.Clone(b), r.options("ctx.bytes", c.Argument(1), valueOptions)))
 }
 
-// stored adds what the second argument says about a value.
-func (r *run) stored(b []byte, options goja.Value) loader.Outcome {
+// stored adds what the options say about a value. o may be nil.
+func (r *run) stored(b []byte, o *goja.Object) loader.Outcome {
 	res := loader.Result{Value: b}
-	if o := r.options(options); o != nil {
-		res.TTL = r.ttl(o, "ttl")
+	if o != nil {
+		res.TTL = r.ttl(o, "ttl", ttlAdvice)
 		res.Version = r.version(o)
 		res.ContentType = r.contentType(o)
 		res.Tags = r.tags(o)
@@ -100,8 +101,9 @@ func (r *run) stored(b []byte, options goja.Value) loader.Outcome {
 
 func (r *run) absent(c goja.FunctionCall) goja.Value {
 	res := loader.Result{Status: loader.Absent}
-	if o := r.options(c.Argument(0)); o != nil {
-		res.TTL, res.Version, res.Tags = r.ttl(o, "ttl"), r.version(o), r.tags(o)
+	if o := r.options("ctx.absent", c.Argument(0), absentOptions); o != nil {
+		res.TTL = r.ttl(o, "ttl", `ctx.absent has no option noStore, so use "1ms"`)
+		res.Version, res.Tags = r.version(o), r.tags(o)
 	}
 	return r.answer(loader.Outcome{Result: res})
 }
@@ -111,15 +113,25 @@ func (r *run) retry(c goja.FunctionCall) goja.Value {
 	if m := c.Argument(0); !goja.IsUndefined(m) {
 		e.Message = loader.Clean(m.String())
 	}
-	if o := r.options(c.Argument(1)); o != nil {
-		if e.After = r.ttl(o, "after"); e.After == loader.Forever {
+	if o := r.options("ctx.retry", c.Argument(1), retryOptions); o != nil {
+		e.After = r.ttl(o, "after", resultoption.DelayAdvice)
+		if e.After == loader.Forever {
 			panic(r.rt.NewTypeError(`after: "forever" is not a valid retry delay; use a duration such as "5s"`))
 		}
 	}
 	return r.answer(loader.Outcome{Err: e})
 }
 
-func (r *run) options(v goja.Value) *goja.Object {
+var (
+	valueOptions  = []string{"ttl", "version", "tags", "contentType", "noStore"}
+	absentOptions = []string{"ttl", "version", "tags"}
+	retryOptions  = []string{"after"}
+
+	ttlAdvice = resultoption.NoStoreAdvice("noStore: true")
+)
+
+// options returns nil if there are none. An unknown name is no error, because deployed scripts may have one.
+func (r *run) options(function string, v goja.Value, known []string) *goja.Object {
 	if goja.IsUndefined(v) {
 		return nil
 	}
@@ -127,6 +139,7 @@ func (r *run) options(v goja.Value) *goja.Object {
 	if !ok {
 		panic(r.rt.NewTypeError("the options must be an object, got %s", encode.Describe(v)))
 	}
+	r.warnOfUnknown(function, o, known)
 	return o
 }
 
@@ -139,7 +152,7 @@ func member(o *goja.Object, name string) goja.Value {
 	return v
 }
 
-func (r *run) ttl(o *goja.Object, name string) time.Duration {
+func (r *run) ttl(o *goja.Object, name, adviceIfElapsed string) time.Duration {
 	v := member(o, name)
 	if v == nil {
 		return 0
@@ -147,7 +160,7 @@ func (r *run) ttl(o *goja.Object, name string) time.Duration {
 	if !goja.IsString(v) {
 		panic(r.rt.NewTypeError(`%s: expected a duration string such as "5m", got %s`, name, encode.Describe(v)))
 	}
-	d, err := units.ParseTTL(v.String())
+	d, err := resultoption.ParseTTL(v.String(), adviceIfElapsed)
 	if err != nil {
 		panic(r.rt.NewTypeError("%s: %s", name, err.Error()))
 	}

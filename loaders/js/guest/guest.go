@@ -145,6 +145,7 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 	defer cancel() // before the next turn, which must not start operations for this call
 	defer context.AfterFunc(c.ctx, func() { r.interrupt(c) })()
 	defer r.recovered(ctx, &err)
+	defer r.logRejection(c)
 	if r.exports.load == nil {
 		if r.exports, err = r.enter(); err != nil {
 			r.markBroken()
@@ -205,6 +206,7 @@ type run struct {
 	lastTimerID    int64
 	asyncContext   *asyncContext // nil until the script sets a store
 	topLevelStores goja.Value
+	rejections     []rejection // oldest first
 	gaps           []gap
 	absentMember   string // the last member of Intl that a script with fallbacks has not found
 
@@ -225,6 +227,7 @@ func newRun(s *Script) *run {
 // needed later, before a script can replace them.
 func (r *run) furnish() {
 	r.rt.SetMaxCallStackSize(maxCalls)
+	r.rt.SetPromiseRejectionTracker(r.trackRejection)
 	r.rt.SetParserOptions(parser.WithDisableSourceMaps) // of eval and new Function
 	r.answerProto, r.builtin = r.rt.NewObject(), r.rt.GlobalObject()
 	r.freeze, _ = goja.AssertFunction(r.builtin.Get("Object").ToObject(r.rt).Get("freeze"))

@@ -3,7 +3,9 @@ package guest
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
+	"weak"
 
 	"github.com/dop251/goja"
 
@@ -73,7 +75,9 @@ func (r *run) stopIfEnded() error {
 // checkPending throws if the call cannot start another operation.
 func (r *run) checkPending() {
 	if r.pending >= maxPending {
-		panic(r.newError(loader.Failf("more than %d operations are pending (requests, reads and timers); await some before starting more", maxPending)))
+		err := loader.Failf("more than %d operations are pending (requests, reads and timers); await some before starting more", maxPending)
+		r.Warn(err.Message)
+		panic(r.newError(err))
 	}
 }
 
@@ -109,6 +113,9 @@ func (r *run) await(v goja.Value, what string) (goja.Value, error) {
 		return nil, r.failure(err)
 	}
 	for promise.State() == goja.PromiseStatePending && r.uncaught == nil {
+		if r.describeRejection() {
+			continue
+		}
 		finish, err := r.suspend(promise, what)
 		if err != nil {
 			return nil, err
@@ -126,6 +133,7 @@ func (r *run) await(v goja.Value, what string) (goja.Value, error) {
 		return nil, r.thrown(r.uncaught)
 	}
 	if promise.State() == goja.PromiseStateRejected {
+		r.forgetRejection(promise)
 		return nil, r.thrown(promise.Result())
 	}
 	return promise.Result(), nil
@@ -157,9 +165,12 @@ func (r *run) hostError(class string, err error) *goja.Object {
 		panic(e)
 	}
 	if r.hostErrors == nil {
-		r.hostErrors = map[*goja.Object]error{}
+		r.hostErrors = map[weak.Pointer[goja.Object]]error{}
 	}
-	r.hostErrors[o] = err
+	if n := len(r.hostErrors); n >= maxPending && n&(n-1) == 0 { // at each doubling, forget the errors that the script has dropped
+		maps.DeleteFunc(r.hostErrors, func(o weak.Pointer[goja.Object], _ error) bool { return o.Value() == nil })
+	}
+	r.hostErrors[weak.Make(o)] = err
 	return o
 }
 
@@ -180,6 +191,10 @@ func (r *run) throw(err error) {
 		panic(err.Value())
 	case *goja.InterruptedError, *goja.StackOverflowError:
 		panic(err)
+	case *loader.Error:
+		if err.Limit != "" {
+			r.Warn(messageOf(err))
+		}
 	}
 	panic(r.newError(err))
 }

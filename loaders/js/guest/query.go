@@ -17,6 +17,7 @@ func (r *run) query(c goja.FunctionCall) goja.Value {
 	var err error
 	if q.Params, err = r.vs.EncodeParams(c.Argument(2)); err != nil {
 		if invalid, ok := err.(*encode.Error); ok {
+			r.Warn("ctx.query: " + invalid.Error())
 			panic(r.rt.NewTypeError("ctx.query: %s", invalid.Error()))
 		}
 		r.throw(err)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"github.com/dop251/goja"
 
@@ -22,10 +23,14 @@ type callState struct {
 	pending    int               // timers, and operations whose promises are not settled
 	done       chan func() error // completions of those operations
 	wg         sync.WaitGroup    // their goroutines
-	hostErrors map[*goja.Object]error
+	hostErrors map[weak.Pointer[goja.Object]]error
 	timers     []*timer   // in the order in which they fire
 	uncaught   goja.Value // thrown by a callback; it fails the call
 	firstFrame frame
+
+	warned       []string
+	rejected     *goja.Promise // see describeRejection; only the call's own goroutine uses it
+	rejectedWith string
 
 	activity activityFilter
 	awaited  *goja.Promise // while the call is suspended

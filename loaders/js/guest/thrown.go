@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"weak"
 
 	"github.com/dop251/goja"
 
@@ -62,7 +63,7 @@ func (r *run) thrown(v goja.Value) error {
 		return ended // the exception may be a consequence of that
 	}
 	if o, ok := v.(*goja.Object); ok {
-		if err := r.hostErrors[o]; err != nil {
+		if err := r.hostErrors[weak.Make(o)]; err != nil {
 			return r.failure(err)
 		}
 		if a, ok := answerOf(o); ok {

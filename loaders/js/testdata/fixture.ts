@@ -40,6 +40,11 @@ async function answer(key: Uint8Array, ctx: any): Promise<Answer> {
     case "log": ctx.log.info(text(rest)); return "ok"
     case "nonsense": return undefined
     case "get": return ctx.get("orgs", rest)
+    case "query": return ctx.query("main", text(rest))
+    case "catch": return answer(rest, ctx).catch(() => "caught")
+    case "drop": answer(rest, ctx); return "dropped"
+    case "bytes": return ctx.bytes(pattern(Number(text(rest))))
+    case "option": return ctx.value("x", { [text(rest)]: 1 })
     case "fetch": return (await ctx.fetch(text(rest))).bytes()
   }
   throw new Error("no such key")

@@ -6,6 +6,7 @@ import (
 	"crypto/sha512"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"hash"
 	"net/http"
 	"slices"
@@ -106,7 +107,11 @@ func (r *Realm) readFetchOptions(o *goja.Object, req *capability.FetchRequest, f
 		count := 0
 		r.eachHeader(headers, func(name, value goja.Value) {
 			if count++; count > maxHeaders {
-				panic(r.rt.NewTypeError("fetch: a request can have at most %d headers", maxHeaders))
+				refusal := fmt.Sprintf("fetch: a request can have at most %d headers", maxHeaders)
+				if host, ok := r.host.(interface{ Warn(string) }); ok {
+					host.Warn(refusal)
+				}
+				panic(r.rt.NewTypeError("%s", refusal))
 			}
 			text := strings.Trim(value.String(), httpWhitespace)
 			if !fromContext || !isASCII(text) && tagOf(headers) == "Headers" { // ctx.fetch sends other text as UTF-8

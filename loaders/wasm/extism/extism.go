@@ -97,7 +97,7 @@ func (p *Plugin) begin(h Host, key string) *call {
 // engine says, or a *loader.Error when more is known. Whether the call's time was
 // over is to be asked first.
 func (p *Plugin) Load(h Host, entry api.Function, key string) (loader.Outcome, error) {
-	for _, name := range [...]string{Status, TTL, Version, ContentType, Tags} {
+	for _, name := range resultVars {
 		p.memory.removeVar(name)
 	}
 	c := p.begin(h, key)

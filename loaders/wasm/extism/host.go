@@ -1,6 +1,12 @@
 package extism
 
-import "log/slog"
+import (
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/cocache/cocache/loaders/internal/resultoption"
+)
 
 // The functions below free what is handed to them, as Extism's other hosts do:
 // plug-ins do not, and would fill their memory. To free it again does nothing.
@@ -27,10 +33,15 @@ func varGet(c *call, stack []uint64) {
 	stack[0] = c.memory.copyOf(value)
 }
 
+var resultVars = []string{Status, TTL, Version, ContentType, Tags}
+
 // varSet without a value removes the var.
 func varSet(c *call, stack []uint64) {
 	offset, value := stack[0], stack[1]
 	name := string(c.text(offset))
+	if strings.HasPrefix(name, "cocache.") && !slices.Contains(resultVars, name) {
+		c.Log(slog.LevelWarn, resultoption.Unknown("var_set", name, resultVars))
+	}
 	if value == 0 {
 		c.memory.removeVar(name)
 	} else {

@@ -164,7 +164,7 @@ func TestTTL(t *testing.T) {
 		"": 0, "forever": loader.Forever, "1ms": time.Millisecond, "900ms": 900 * time.Millisecond, "1.5s": 1500 * time.Millisecond,
 		"1h30m": 90 * time.Minute, "1d": 24 * time.Hour, "1.5d1h": 37 * time.Hour, "0.5h": 30 * time.Minute, "106751d": 106751 * 24 * time.Hour,
 	} {
-		if got, err := parseTTL(text); err != nil || got != want {
+		if got, err := parseTTL(text, ttlAdvice); err != nil || got != want {
 			t.Errorf("%q: %v, %v, want %v", text, got, err, want)
 		}
 	}
@@ -172,7 +172,7 @@ func TestTTL(t *testing.T) {
 		"0", "0s", "0.1ms", "-1s", "+1s", "1", "1us", "5 m", "1h-30m", "1dd", ".5s", "5.s", "soon", "Forever", "300000d", "99999999999999999999h",
 		"106751d9999h", "\x00", strings.Repeat("9", 100) + "d",
 	} {
-		if got, err := parseTTL(text); err == nil {
+		if got, err := parseTTL(text, ttlAdvice); err == nil {
 			t.Errorf("%q is %v", text, got)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/loaders/internal/resultoption"
 	"github.com/cocache/cocache/loaders/internal/taglist"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/units"
@@ -41,7 +42,7 @@ func (c *call) reported(code int32) *loader.Error {
 
 // retry has the output as its message.
 func (c *call) retry() error {
-	after, err := parseTTL(c.variable(TTL))
+	after, err := parseTTL(c.variable(TTL), resultoption.DelayAdvice)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (c *call) described(r loader.Result) (loader.Result, error) {
 	if r.NoStore {
 		return r, nil
 	}
-	if r.TTL, err = parseTTL(c.variable(TTL)); err != nil {
+	if r.TTL, err = parseTTL(c.variable(TTL), ttlAdvice); err != nil {
 		return loader.Result{}, err
 	}
 	return r, nil
@@ -116,12 +117,14 @@ func parseVersion(text string) (uint64, error) {
 	return v, nil
 }
 
+var ttlAdvice = resultoption.NoStoreAdvice("the status no-store")
+
 // parseTTL is 0 when the plug-in leaves it to the namespace.
-func parseTTL(text string) (time.Duration, error) {
+func parseTTL(text, adviceIfElapsed string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil
 	}
-	ttl, err := units.ParseTTL(text)
+	ttl, err := resultoption.ParseTTL(text, adviceIfElapsed)
 	if err != nil {
 		return 0, loader.Failf("var %s: %v", TTL, err)
 	}

@@ -200,6 +200,7 @@ func (c *Call) Fetch(r capability.FetchRequest) (capability.FetchResponse, error
 func (c *Call) requests() *capability.FetchBudget {
 	if c.budget == nil {
 		c.budget = c.capabilities().Fetch.BeginReserving(c.resources)
+		c.budget.Log = c.lines()
 	}
 	return c.budget
 }

@@ -6,7 +6,6 @@ package hostcall
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
@@ -64,7 +63,7 @@ func (c *Call) refusal(operation string, err error) int32 {
 	if c.Err() != nil {
 		panic(errOver)
 	}
-	c.Log(slog.LevelWarn, operation+" failed: "+err.Error())
+	c.lines().Failure(c.parent, operation, err)
 	c.refusals = append(c.refusals[:min(len(c.refusals), maxRefusals-1)], refusal{operation, err})
 	return refusalNumber(err)
 }

@@ -2,6 +2,7 @@ package hostcall
 
 import (
 	"crypto/rand"
+	"errors"
 	"log/slog"
 	"math"
 	"strings"
@@ -90,8 +91,15 @@ func hostSetting(c *Call, mem api.Memory, a []uint32) int32 {
 // hostSecret does not tell a secret that is not exposed from one that does not
 // exist.
 func hostSecret(c *Call, mem api.Memory, a []uint32) int32 {
-	return lookUp(c.capabilities().Secrets, mem, a, abi.ErrDenied)
+	result := lookUp(c.capabilities().Secrets, mem, a, abi.ErrDenied)
+	if result == abi.ErrDenied {
+		name, _ := readText(mem, a[0], min(a[1], maxName+1))
+		c.lines().Failure(c.parent, `secret "`+name+`"`, errHiddenSecret)
+	}
+	return result
 }
+
+var errHiddenSecret = errors.New("loader.secrets has no such secret with expose: true")
 
 func hostHeader(c *Call, mem api.Memory, a []uint32) int32 {
 	name, ok := readText(mem, a[0], min(a[1], maxName+1))

@@ -76,6 +76,14 @@ limits:
     constant: loaders/capability.maxLogLines
     scope: call
     beyond: One warning replaces the rest.
+  - name: Different warnings about a script's options, values and pending operations
+    constant: loaders/js/guest.maxWarnings
+    scope: call
+    beyond: Further ones are not logged.
+  - name: Rejected promises without a handler, of which the first is logged
+    constant: loaders/js/guest.maxRejections
+    scope: call, or pooled state
+    beyond: Further ones are not tracked until some get a handler.
   - name: Size of a message or a key in the log
     constant: runtime/loader.MaxMessage
     unit: bytes

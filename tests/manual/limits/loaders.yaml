@@ -17,17 +17,17 @@ limits:
   - name: Size of a loader's result
     field: namespaces.*.loader.limits.max-output-bytes
     scope: key
-    beyond: 502 `loader-limit`
+    beyond: 502 `loader-limit`, unless a script [catches the error](loader-logs.md#what-cocache-refuses-or-ignores)
   - name: HTTP requests
     common: A loader's HTTP requests
     field: namespaces.*.loader.limits.max-http-requests
     scope: call
-    beyond: 502 `loader-limit`. Process plug-ins have no such limit.
+    beyond: 502 `loader-limit`, unless the loader [catches the error](loader-logs.md#what-cocache-refuses-or-ignores). Process plug-ins have no such limit.
   - name: HTTP response bodies together, after decompression
     common: Size of the HTTP responses that a loader receives
     field: namespaces.*.loader.limits.max-http-bytes
     scope: call
-    beyond: 502 `loader-limit`. Process plug-ins have no such limit.
+    beyond: 502 `loader-limit`, unless the loader [catches the error](loader-logs.md#what-cocache-refuses-or-ignores). Process plug-ins have no such limit.
   - name: Loads at once
     common: Loads at once
     field: namespaces.*.loads.max-concurrent
@@ -161,7 +161,7 @@ limits:
   - name: Wait for one of the tenant's connections to origins
     constant: loaders/capability.connectionWait
     scope: request
-    beyond: 502 `loader-limit`
+    beyond: 502 `loader-limit`, unless the loader [catches the error](loader-logs.md#what-cocache-refuses-or-ignores)
   - name: Headers in `loader.http.headers`
     constant: host/config/engines.maxHeaders
     scope: namespace

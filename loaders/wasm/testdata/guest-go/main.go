@@ -47,6 +47,9 @@ func load(key []byte, c *guest.Context) guest.Result {
 		buffer := []byte(rest)
 		defer clear(buffer) // the SDK has its own copy
 		return guest.Value(buffer)
+	case "catch":
+		load([]byte(rest), c)
+		return guest.Value([]byte("caught"))
 	case "respond":
 		result := guest.Respond(418, [][2]string{{"x-word", rest}, {"connection", "close"}}, []byte("tea\n\npot"))
 		if rest == "once" {
