@@ -267,6 +267,7 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.fileNames.Run(ctx) })
 	tasks.Go(func() { memory.Follow(ctx, memory.ContainerLimit, h.reloader.ResizeBudgets, h.log) })
 	tasks.Go(func() { memory.Pace(ctx, h.local.Budget.Used, h.local.LoadersNeedMemory) })
+	tasks.Go(func() { h.local.WatchExcess(ctx) })
 	tasks.Go(func() { child.BuryOrphans(ctx) })
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
 	return func() { cancel(); tasks.Wait() }

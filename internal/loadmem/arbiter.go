@@ -40,6 +40,14 @@ func (b *Budget) threshold() int64 { return b.ceiling.Bytes / 5 * 4 }
 // hardLimit is the ceiling as far as the rest of the process has made room for it.
 func (b *Budget) hardLimit() int64 { return b.ceiling.Bytes - b.ceiling.Unbacked + b.borrowed }
 
+// commonLimit is the threshold as far as the rest of the process has made room for it.
+func (b *Budget) commonLimit() int64 { return min(b.threshold(), b.hardLimit()) }
+
+// limitWithoutLoan is what holders may have before a loan is needed.
+func (b *Budget) limitWithoutLoan() int64 {
+	return min(b.threshold(), b.ceiling.Bytes-b.ceiling.Unbacked)
+}
+
 // lendableFor is the most that can be borrowed for a holder's sake.
 func (b *Budget) lendableFor(h *Holder) int64 {
 	c, o := &b.ceiling, &h.options
@@ -66,7 +74,7 @@ func (b *Budget) hasRoom(h *Holder, size Size) bool {
 	if b.isLeader(h) {
 		return b.fits(size, b.hardLimit())
 	}
-	return b.ceiling.Bytes == 0 || len(b.waiters) == 0 && b.fits(size, b.threshold())
+	return b.ceiling.Bytes == 0 || len(b.waiters) == 0 && b.fits(size, b.commonLimit())
 }
 
 func (b *Budget) fits(size Size, limit int64) bool { return b.usedWith(size) <= limit }
@@ -92,8 +100,6 @@ func (h *Holder) owner() owner {
 // round is one pass over the waiters, with mu held.
 type round struct {
 	*Budget
-	owned   map[owner]int64 // by busy holders
-	share   int64
 	freeing int64 // will become free without ending a further call
 	running int64 // belongs to busy holders that do not wait for memory
 	brief   int64 // belongs to running holders that cannot be ended, and is not part of running
@@ -102,8 +108,9 @@ type round struct {
 
 // decide serves the waiters. It requires mu, and returns what the caller must do, in order, after unlocking.
 func (b *Budget) decide() []func() {
-	isShort := len(b.waiters) > 0 || b.ceiling.Bytes > 0 && b.used()+Unmeasured > b.threshold()
+	isShort := len(b.waiters) > 0 || b.ceiling.Bytes > 0 && b.used()+Unmeasured > b.limitWithoutLoan()
 	r := &round{Budget: b}
+	b.owned, b.share = nil, 0
 	if isShort {
 		r.expire()
 		r.refuseLate()
@@ -220,6 +227,10 @@ func (r *round) borrow() {
 		}
 	}
 	busy := r.used() - r.freeing + unmeasured
+	if unmeasured > 0 && busy > r.ceiling.Bytes {
+		// Processes take a part of the reserve before they are paused, and the leader must not lack that.
+		needed = max(needed, min(r.ceiling.Unbacked+unmeasured, r.ceiling.Lendable-2*Unmeasured))
+	}
 	for _, w := range r.waiters {
 		busy += w.size.total()
 		if w.holder == r.leader.holder {
@@ -230,7 +241,7 @@ func (r *round) borrow() {
 			needed = max(needed, r.loanFor(w.holder, size))
 		}
 	}
-	if busy <= r.threshold() {
+	if busy <= r.limitWithoutLoan() {
 		needed = 0
 	}
 	if needed >= r.needed || time.Since(r.neededAt) >= calmTime {
@@ -276,7 +287,7 @@ func (r *round) serve() (shortfall int64) {
 		case isWithinShare:
 			limit = min(r.threshold()+(r.ceiling.Bytes-r.threshold())/5+r.leaderGrowth(), ceiling)
 		case !isOvertaking:
-			limit = r.threshold()
+			limit = r.commonLimit()
 		}
 		if r.fits(w.size, limit) {
 			r.grant(w)

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/notice"
 )
@@ -51,7 +52,7 @@ func HeapOf(bytes int64) Size { return Size{Heap: bytes / 2} }
 type Ceiling struct {
 	// Bytes is 0 if there is no ceiling.
 	Bytes int64
-	// Unbacked is the part of Bytes that must be borrowed before it is used. It is at most a fifth.
+	// Unbacked is the part of Bytes that must be borrowed before it is used.
 	Unbacked int64
 	// Lendable is the most that can be borrowed: for Unbacked, and for a single holder that needs more than all may have.
 	Lendable int64
@@ -95,6 +96,8 @@ type Budget struct {
 	refused    time.Time // see refuseLate
 	waiters    []*waiter
 	leader     leader
+	owned      map[owner]int64 // by busy holders, at the last round near the ceiling
+	share      int64           // of each busy tenant, or 0 if the ceiling is not near
 }
 
 // New returns a budget with a limit in bytes, and without a ceiling. The caller must close it.
@@ -131,15 +134,38 @@ func (b *Budget) Close() {
 	b.wg.Wait()
 }
 
-// Exceeded reports whether memory is short. While it is, a pool that already has an instance should wait
-// for that one, and not create another.
+// Exceeded reports whether memory is short.
 func (b *Budget) Exceeded() bool { return b != nil && b.exceeded.Load() }
+
+// ExceededFor is Exceeded, but near the ceiling it spares a tenant within its share. While it is true, a pool that
+// already has an instance should wait for that one, and not create another.
+func (b *Budget) ExceededFor(account *sched.Account) bool {
+	if !b.Exceeded() {
+		return false
+	}
+	o := owner{tenant: sched.TenantOf(account)}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.owned[o] >= b.share
+}
+
+// HeapBytes returns how much of this process's live heap the holders may have had at its last collection.
+func (b *Budget) HeapBytes() int64 {
+	if b == nil {
+		return 0
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.heapPeak
+}
 
 // IsTight reports whether the holders have lately had half of what they may have, so that the heap should hold little garbage.
 func (b *Budget) IsTight() bool { return b != nil && b.tight.Load() }
 
 // isHalfFull requires mu.
-func (b *Budget) isHalfFull() bool { return b.ceiling.Bytes > 0 && b.held.total() > b.threshold()/2 }
+func (b *Budget) isHalfFull() bool {
+	return b.ceiling.Bytes > 0 && b.held.total() > b.limitWithoutLoan()/2
+}
 
 // used includes the pages that the heap keeps after its holders have released them. It requires mu.
 func (b *Budget) used() int64 { return Size{b.held.Mapped, b.heapPeak}.total() }
@@ -269,12 +295,12 @@ func (b *Budget) closeIdle() {
 	var candidates []candidate
 	b.mu.Lock()
 	excess := b.held.Mapped - b.limit
-	if len(b.waiters) > 0 {
+	if len(b.waiters) > 0 || b.ceiling.Bytes > 0 && b.used() > b.hardLimit() {
 		wanted := b.used() - b.garbage()
 		for _, w := range b.waiters {
 			wanted += w.size.total()
 		}
-		excess = max(excess, wanted-b.threshold())
+		excess = max(excess, wanted-b.commonLimit())
 	}
 	if excess > 0 {
 		for h := range b.holders {

@@ -288,6 +288,48 @@ func TestLoans(t *testing.T) {
 	})
 }
 
+func TestHoldersBorrowBelowTheThresholdIfThatIsNotBacked(t *testing.T) {
+	onStage(t, 100, 100, func(s *stage) {
+		h := s.instance("a", 100)
+		if h.TryGrow(mapped(1)) {
+			t.Fatal("the holder has grown without a loan")
+		}
+		s.expect(s.ask(h, 20), nil)
+		if got := s.lent.Load(); got != 100 {
+			t.Errorf("%d MiB are lent", got)
+		}
+		h.CountCalls(-1)
+		time.Sleep(calmTime + 3*idleInterval)
+		if s.lent.Load() != 0 || s.usedMebibytes() != 0 {
+			t.Errorf("%d MiB are still lent, and the idle holder has %d", s.lent.Load(), s.usedMebibytes())
+		}
+	})
+}
+
+func TestTheLeaderBorrowsWhatProcessesTookBeforeTheirPause(t *testing.T) {
+	onStage(t, 40, 140, func(s *stage) {
+		leader, other := s.process("a", 80), s.process("b", 70)
+		leader.mebibytes.Store(100)
+		other.mebibytes.Store(90)
+		time.Sleep(patience / 4)
+		leader.mebibytes.Store(120)
+		time.Sleep(patience / 4)
+		s.expectEnded(false, leader.Holder, other.Holder)
+	})
+}
+
+func TestOnlyTenantsAboveTheirShareGetNoMoreInstances(t *testing.T) {
+	onStage(t, 0, 0, func(s *stage) {
+		s.instance("quiet", 10)
+		leader, second := s.instance("greedy", 100), s.instance("greedy", 50)
+		s.expect(s.ask(leader, 10), nil)
+		s.expectWaiting(s.ask(second, 10))
+		if !s.ExceededFor(s.account("greedy")) || s.ExceededFor(s.account("quiet")) {
+			t.Errorf("exceeded for greedy: %v, for quiet: %v", s.ExceededFor(s.account("greedy")), s.ExceededFor(s.account("quiet")))
+		}
+	})
+}
+
 func TestALoadAndTheOneThatItWaitsForBorrowTogether(t *testing.T) {
 	onStage(t, 40, 120, func(s *stage) {
 		outer, inner := s.instance("a", 120), s.instance("b", 40)

@@ -137,7 +137,7 @@ func (p *pool) admit() *slot {
 		p.idle = slices.Delete(p.idle, n-1, n)
 		return s
 	}
-	if p.calls > 0 && p.limits.process.Exceeded() {
+	if p.calls > 0 && p.limits.process.ExceededFor(p.limits.account) {
 		return nil
 	}
 	if s := (&slot{pool: p}); p.cover(s, p.typical) {

@@ -33,21 +33,28 @@ func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 	values := s.localLimit(true)
 	limit, affordable := limitOfLoaders(), s.leftForLoaders()
 	bytes := max(affordable, loadmem.CeilingFor(budget))
-	unbacked := min(bytes-affordable, bytes/5)
-	// A loader that runs alone also gets the budget for large answers, and all but an eighth of that for cached values.
-	lendable := values/8*7 + s.BufferBytes
+	backed := max(affordable, bytes-bytes/5)
 	fromValues, fromLoaders := l.roomForCode(s)
-	lendable -= fromValues
 	if fromLoaders > 0 {
-		backed := max(bytes-unbacked-fromLoaders, (bytes-unbacked)/2)
-		unbacked = min(unbacked, backed/4)
-		bytes = backed + unbacked
+		unbacked := bytes - backed
+		backed = max(backed-fromLoaders, backed/2)
+		bytes = backed + min(unbacked, backed/4)
 	}
+	lendable := values/8*7 - fromValues
+	if l.excess > 0 {
+		// The ceiling first gives what it has beyond the budget. A loan makes up for the rest, if it can.
+		loan := max(bytes-backed, lendable)
+		backed = max(backed-l.excess, backed/4)
+		bytes = max(backed, min(bytes, loadmem.CeilingFor(budget), backed+loan))
+	}
+	// A loader that runs alone also gets the budget for large answers.
+	lendable += s.BufferBytes
 	if lent := localBytes - values; lent > 0 { // only trials are running
-		backed := bytes - unbacked
-		bytes, unbacked = max(backed-lent, min(backed, TrialAllowance)), 0
+		bytes = max(backed-lent, min(backed, TrialAllowance))
 		lendable += backed - bytes
+		backed = bytes
 	}
+	unbacked := bytes - backed
 	return loadmem.Ceiling{
 		Bytes:    bytes,
 		Unbacked: unbacked,

@@ -33,6 +33,31 @@ func TestTheLoadersCeiling(t *testing.T) {
 	}
 }
 
+func TestTheServicesOwnMemoryIsBorrowedBeforeItLowersTheCeiling(t *testing.T) {
+	for name, c := range map[string]struct {
+		container, loaders, own int64 // in MiB, as are the results
+		ceiling, unbacked       int64
+	}{
+		"as assumed":           {container: 512, own: 40, ceiling: 213, unbacked: 42},
+		"a loan covers it":     {container: 512, own: 104, ceiling: 213, unbacked: 106},
+		"no loan covers it":    {container: 512, own: 136, ceiling: 186, unbacked: 112},
+		"more than there is":   {container: 512, own: 500, ceiling: 154, unbacked: 112},
+		"a large container":    {container: 2048, own: 440, ceiling: 853, unbacked: 417},
+		"room above a setting": {container: 2048, loaders: 100, own: 80, ceiling: 155},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inContainer(t, c.container*mebibyte)
+			s := Settings{LoaderBytes: c.loaders * mebibyte, BufferBytes: BufferBudget()}
+			local := NewLocal(s, slog.Default())
+			local.setOwnBytes(c.own * mebibyte)
+			got := local.ceiling(&s, s.localLimit(true))
+			if got.Bytes/mebibyte != c.ceiling || got.Unbacked/mebibyte != c.unbacked {
+				t.Errorf("the ceiling is %d MiB, of which %d are not backed", got.Bytes/mebibyte, got.Unbacked/mebibyte)
+			}
+		})
+	}
+}
+
 func TestTheLoadersCeilingUnderGOMEMLIMIT(t *testing.T) {
 	for name, c := range map[string]struct {
 		isOwn          bool

@@ -38,6 +38,7 @@ type Local struct {
 	trials  int64      // guarded by mu; the bytes of ReserveForTrial
 	loan    int64      // guarded by mu; see lend
 	code    int64      // guarded by mu; the sum of all tenants' Code
+	excess  int64      // guarded by mu; see WatchExcess
 
 	loaderMemory *loadmem.Budget // may be nil
 }
@@ -103,7 +104,7 @@ func (l *Local) setLimit(limit int64) {
 		l.log.Info("evicted cached values, because their memory budget has shrunk",
 			"evictedBytes", excess, "budgetBytes", limit, "loadersNeedMemory", l.loaders > 0 || l.trials > 0 || l.loan > 0)
 	}
-	if excess > ampleHeadroom/4 {
+	if excess > ampleHeadroom/4 || excess > 0 && l.loan > 0 { // a loan can grow in many small steps
 		debug.FreeOSMemory() // Go would take minutes to return the pages
 	}
 }
