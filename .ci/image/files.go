@@ -2,12 +2,15 @@ package main
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"encoding/pem"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"time"
@@ -33,7 +36,7 @@ type entry struct {
 }
 
 // rootEntries returns the image's whole file system, with each directory before its contents.
-func rootEntries(binary, licenses string) ([]entry, error) {
+func rootEntries(binary, licenses, timeZones string) ([]entry, error) {
 	program, err := os.ReadFile(binary)
 	if err != nil {
 		return nil, err
@@ -46,8 +49,12 @@ func rootEntries(binary, licenses string) ([]entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	zones, err := zoneEntries(timeZones)
+	if err != nil {
+		return nil, fmt.Errorf("read the time zones: %w", err)
+	}
 	passwd := fmt.Appendf(nil, "root:x:0:0:root:/root:/sbin/nologin\nnonroot:x:%d:%[1]d:nonroot:/home/nonroot:/sbin/nologin\n", nonroot)
-	return []entry{
+	return append([]entry{
 		{path: "etc/", mode: 0o755},
 		{path: "etc/group", mode: 0o644, content: fmt.Appendf(nil, "root:x:0:\nnonroot:x:%d:\n", nonroot)},
 		{path: "etc/passwd", mode: 0o644, content: passwd},
@@ -68,7 +75,33 @@ func rootEntries(binary, licenses string) ([]entry, error) {
 		{path: "usr/share/doc/cocache/", mode: 0o755},
 		{path: "usr/share/doc/cocache/LICENSE", mode: 0o644, content: license},
 		{path: "usr/share/doc/cocache/THIRD_PARTY_LICENSES", mode: 0o644, content: thirdParty},
-	}, nil
+	}, zones...), nil
+}
+
+// zoneEntries returns the time zones in a ZIP file. The service embeds its own, but a process plug-in may not.
+func zoneEntries(file string) (entries []entry, _ error) {
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	zones, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
+	if err != nil {
+		return nil, err
+	}
+	err = fs.WalkDir(zones, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		target := path.Join("usr/share/zoneinfo", name)
+		if d.IsDir() {
+			entries = append(entries, entry{path: target + "/", mode: 0o755})
+			return nil
+		}
+		zone, err := fs.ReadFile(zones, name)
+		entries = append(entries, entry{path: target, mode: 0o644, content: zone})
+		return err
+	})
+	return entries, err
 }
 
 // rootCertificates returns the roots that go.mod pins. Those of the build machine could include a private authority.

@@ -1,7 +1,7 @@
 // Command image builds the container image of a release, without a container engine or a base image.
 // The same arguments and file contents give the same digest on every machine.
 //
-//	image -name REGISTRY/REPOSITORY:TAG -time UNIX_SECONDS -licenses DIR -out DIR ARCH=BINARY...
+//	image -name REGISTRY/REPOSITORY:TAG -time UNIX_SECONDS -licenses DIR -zones ZIP -out DIR ARCH=BINARY...
 package main
 
 import (
@@ -47,6 +47,7 @@ func run() error {
 	reference := flag.String("name", "", "the name that an engine gives the image when it imports the layout")
 	seconds := flag.Int64("time", 0, "the Unix time of the image and its files")
 	licenses := flag.String("licenses", "", "the directory with LICENSE and THIRD_PARTY_LICENSES")
+	zones := flag.String("zones", "", "the ZIP file with the time zones")
 	out := flag.String("out", "", "the directory for the OCI image layout")
 	flag.Parse()
 	if *out == "" || flag.NArg() == 0 {
@@ -63,7 +64,7 @@ func run() error {
 		if !found {
 			return fmt.Errorf("%q is not ARCH=BINARY", argument)
 		}
-		image, err := newImage(arch, binary, *licenses, time.Unix(*seconds, 0).UTC())
+		image, err := newImage(arch, binary, *licenses, *zones, time.Unix(*seconds, 0).UTC())
 		if err != nil {
 			return fmt.Errorf("linux/%s: %w", arch, err)
 		}
@@ -81,8 +82,8 @@ func run() error {
 	}))
 }
 
-func newImage(arch, binary, licenses string, created time.Time) (v1.Image, error) {
-	entries, err := rootEntries(binary, licenses)
+func newImage(arch, binary, licenses, zones string, created time.Time) (v1.Image, error) {
+	entries, err := rootEntries(binary, licenses, zones)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@
 // without the fence, or which other promise it serves.
 //
 // Without flags, the suite runs the patches with Quick: yes, and those whose fingerprint differs
-// from the one in caught.txt. See "Mutation tests" in docs/contributing.md.
+// from the one in caught.txt. See "Mutation tests" in tests/README.md.
 package mutation
 
 import (

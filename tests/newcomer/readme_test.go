@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	maxReadmeLines   = 150
+	maxReadmeLines   = 140
 	firstScreenLines = 30
 
 	// proofHeading begins the part of the README whose commands run in the checkout.

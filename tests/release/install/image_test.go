@@ -111,6 +111,7 @@ func testImageFiles(t *testing.T, files, archiveBinary, arch string) {
 		"tmp":                               "drwxrwxrwt 0/0",
 		"usr/local/bin/cocache-run":         "-rwxr-xr-x 0/0",
 		"etc/ssl/certs/ca-certificates.crt": "-rw-r--r-- 0/0",
+		"usr/share/zoneinfo/Europe/Paris":   "-rw-r--r-- 0/0",
 	} {
 		if !regexp.MustCompile(`(?m)^` + want + ` .* ` + name + `/?$`).MatchString(listing) {
 			t.Errorf("want %s with %s in:\n%s", name, want, listing)
