@@ -154,8 +154,21 @@ func TestSharedLimitNamesItsBusiestNamespace(t *testing.T) {
 	foreign.Storage = "other~id~users"
 	batch.Traffic.Reads, foreign.Traffic.Reads = 3000, 9000
 	f := serviceWith(fleetstats.View{Namespaces: []fleetstats.Namespace{ns.Namespace, batch, foreign}}).Of(ns).Findings[0]
-	if !strings.HasSuffix(f.Summary, "share it, and batch takes 75%.") {
+	if !strings.HasSuffix(f.Summary, "share it, and batch takes 75% of the reads.") {
 		t.Errorf("%+v", f)
+	}
+
+	for name, c := range map[string]struct{ ownWrites, reads, writes uint64 }{
+		"another only invalidates":      {writes: 3000},
+		"another mostly writes":         {reads: 2000, writes: 3000},
+		"its own writes may be refused": {ownWrites: 50, reads: 3000},
+	} {
+		ns.Traffic.Writes = c.ownWrites
+		batch.Traffic.Reads, batch.Traffic.Writes = c.reads, c.writes
+		f := serviceWith(fleetstats.View{Namespaces: []fleetstats.Namespace{ns.Namespace, batch}}).Of(ns).Findings[0]
+		if f.Code != "limited" || strings.Contains(f.Summary+f.Advice, "batch") {
+			t.Errorf("%s: %+v", name, f)
+		}
 	}
 }
 

@@ -178,25 +178,27 @@ func (e *examination) reportFailure(c cause.Count) {
 }
 
 // describeSharing names the namespace that takes most of a tenant's limit, if the client sees several.
+// A rate applies separately to reads and to most writes, and the counters do not say which kind was
+// refused. It therefore compares reads, and names none if writes could be the cause.
 func (e *examination) describeSharing(f *Finding) string {
 	tenant := nsname.Parse(e.Storage).Tenant
 	var busiest string
-	var most, all float64
+	var most, all, writes uint64
 	for _, ns := range e.service.Namespaces {
 		if nsname.Parse(ns.Storage).Tenant != tenant {
 			continue
 		}
-		requests := float64(ns.Traffic.Reads + ns.Traffic.Writes) // each gets about the same share of what it asks for
-		all += requests
-		if requests > most {
-			busiest, most = ns.Name, requests
+		all += ns.Traffic.Reads // each gets about the same share of what it asks for
+		writes += ns.Traffic.Writes
+		if ns.Traffic.Reads > most {
+			busiest, most = ns.Name, ns.Traffic.Reads
 		}
 	}
-	if tenant == "" || most == all {
+	if tenant == "" || most == all || e.Traffic.Writes > 0 || writes >= most {
 		return ""
 	}
 	f.Advice = "Give " + busiest + " a rate-limit of its own to protect the others, or have the operator raise the plan's limit."
-	return fmt.Sprintf(". The tenant's namespaces share it, and %s takes %s", busiest, percent(most/all))
+	return fmt.Sprintf(". The tenant's namespaces share it, and %s takes %s of the reads", busiest, percent(ratio(most, all)))
 }
 
 // mostShare is the share of reads from which something that can be normal is reported, even if it is not new.

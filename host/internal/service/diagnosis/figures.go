@@ -141,8 +141,9 @@ func (ns *Namespace) figures() (all []Figure) {
 			continue
 		}
 		t := ns.trend(f)
-		if f.name == errorShare.name && ns.Traffic.Refused+ns.Traffic.FailedWrites > 0 { // neither is a read
-			t.now = ratio(ns.Traffic.FailedRequests+ns.Traffic.FailedWrites, ns.Traffic.Requests)
+		if failed := ns.Traffic.FailedRequests + ns.Traffic.FailedWrites; f.name == errorShare.name && failed > 0 {
+			t.now = ratio(failed, ns.Traffic.Requests) // as on the admin page; the trend covers only reads
+			t.isWorse = t.isWorse && t.now > t.before
 		}
 		if t.isWorse {
 			all = append(all, Figure{f.name, f.text(t.now), f.text(t.before)})

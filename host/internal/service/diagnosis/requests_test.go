@@ -48,3 +48,13 @@ func TestFigureOfErrorsIncludesRefusedRequests(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestFigureOfErrorsIsAShareOfAllRequests(t *testing.T) {
+	ns := cacheWith(1000, "")
+	ns.Present.Measures[fleetstats.Errors] = 500
+	ns.Traffic.Writes, ns.Traffic.Requests, ns.Traffic.FailedRequests = 1000, 2000, 500
+	got := serviceWith(fleetstats.View{}).Of(ns).Figures
+	if !slices.Contains(got, Figure{Name: "Errors", Now: "25%"}) {
+		t.Error(got)
+	}
+}
