@@ -117,6 +117,9 @@ func (p *proxy) refusal(status int) error {
 	if p.filter != nil {
 		name = "the egress proxy"
 	}
+	if status >= http.StatusInternalServerError { // a proxy also answers so if the origin is down
+		return fmt.Errorf("%s answered %d %s; check the origin, and if that is reachable, %scheck loader.fetch.proxy", name, status, http.StatusText(status), p.owner())
+	}
 	return fmt.Errorf("%s refused the request with %d %s; %scheck loader.fetch.proxy", name, status, http.StatusText(status), p.owner())
 }
 

@@ -58,6 +58,16 @@ func TestProxy(t *testing.T) {
 	}
 }
 
+func TestProxyThatCannotReachTheOrigin(t *testing.T) {
+	origin := httptest.NewTLSServer(http.HandlerFunc(echo))
+	defer origin.Close()
+	for _, status := range []int{http.StatusBadGateway, http.StatusGatewayTimeout} {
+		proxy := target(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+		f := localFetcher(t, FetchConfig{Proxy: FetchProxy{URL: proxy.URL}}, origin)
+		_ = mustFail(t, f, FetchRequest{URL: origin.URL}, http.StatusText(status)+"; check the origin")
+	}
+}
+
 func TestProxyAddressRules(t *testing.T) {
 	proxy, private := mockProxy(t, nil), forbidden(t)
 	proxy.Bypass = []string{proxy.URL}
