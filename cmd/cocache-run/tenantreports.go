@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cocache/cocache/host/admin/client"
 	"github.com/cocache/cocache/host/admin/top"
 	"github.com/cocache/cocache/host/problem"
 )
@@ -28,7 +29,11 @@ func listTenants[T any](ctx context.Context, api *apiClient, query url.Values) (
 			Tenants []T
 			Next    string
 		}
-		if _, err := api.call(ctx, request{method: http.MethodGet, path: "tenants", query: query}, &page); err != nil {
+		_, err := api.call(ctx, request{method: http.MethodGet, path: "tenants", query: query}, &page)
+		if p, ok := errors.AsType[*client.Problem](err); ok && (p.Code == "not-found" || p.Code == "forbidden") {
+			return nil, fmt.Errorf("%w; listing all tenants needs the operator's token and the listen.admin address (--admin); "+
+				"with a tenant's token, add the tenant's name: tenant usage NAME, or tenant get NAME", p)
+		} else if err != nil {
 			return nil, err
 		}
 		all = append(all, page.Tenants...)
