@@ -35,6 +35,8 @@ type Namespace struct {
 	CountResponse func(status int, limit string)
 	// CountServed counts the bytes of values and bodies that a client gets. It is nil unless the namespace is a tenant's.
 	CountServed func(bytes int)
+	// BillRead adds a read that the cache does not count to a tenant's usage. It is nil if CountServed is.
+	BillRead func()
 	// Keyspace updates and lists keys; nil for a join.
 	Keyspace *cache.Keyspace
 	// Leases grants remote leases; nil unless the namespace is a cache or a versioned cache.

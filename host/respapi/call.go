@@ -37,7 +37,8 @@ type call struct {
 	parts []part               // of a command of many
 	keys  int                  // in all of them
 
-	served int // bytes of values in the reply of a command of one
+	served    int  // bytes of values in the reply of a command of one
+	billsRead bool // the reply is the value that an update has found, which the cache does not count as a read
 
 	failedIn *directory.Namespace // the part that has failed; may be nil
 
@@ -86,6 +87,9 @@ func (k *call) answer(r reply, err error) pipeline.Answer {
 		k.countError(failure)
 	} else {
 		countServed(k.space, k.served)
+		if k.billsRead && k.space.BillRead != nil {
+			k.space.BillRead()
+		}
 	}
 	k.end(result, err)
 	return r

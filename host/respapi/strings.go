@@ -129,6 +129,7 @@ func (k *call) store(value []byte, o setOptions) (stored bool, old cache.Current
 }
 
 func (k *call) valueOf(c cache.Current) reply {
+	k.billsRead = true
 	if !c.Exists {
 		return (*resp.Writer).Null
 	}

@@ -293,6 +293,7 @@ func (c *change) buildVersion(ctx context.Context, u *update) error {
 		api: directory.Namespace{Name: e.name, Codec: e.codec, CacheControl: ns.CacheControl, Quota: e.rate, Inflight: e.inflight, CountResponse: e.countResponse}}
 	if e.id.Tenant != "" {
 		u.version.api.CountServed = func(bytes int) { e.meter.AddServed(bytes) }
+		u.version.api.BillRead = func() { e.meter.AddRead() }
 	}
 	if u.base != nil {
 		u.version.predecessorIdle = u.base.idle

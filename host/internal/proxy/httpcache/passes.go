@@ -68,6 +68,8 @@ func (x *exchange) countPass(ctx context.Context, reason httploader.Reason, load
 		}
 		if reason != httploader.ReasonMethod {
 			x.countPassedRead(reason, err, refused)
+		} else if IsSafe(x.r.Method) && x.namespace.BillRead != nil {
+			x.namespace.BillRead()
 		}
 	}()
 	err = answer()

@@ -12,6 +12,7 @@ import (
 // Meter counts the usage of one open namespace. A nil Meter counts nothing.
 type Meter struct {
 	served striped.Counter // bytes
+	reads  atomic.Uint64   // that the cache does not count
 	writes atomic.Int64    // corrects the count of the cache
 
 	ledger    *Ledger
@@ -52,6 +53,14 @@ func (m *Meter) AddServed(bytes int) {
 	}
 }
 
+// AddRead counts a read that the cache does not count.
+func (m *Meter) AddRead() {
+	if m != nil {
+		m.reads.Add(1)
+		m.Touch()
+	}
+}
+
 // AddWrites corrects the cache's count of writes. A total never falls, so the caller must subtract a
 // write before the cache counts it.
 func (m *Meter) AddWrites(n int) {
@@ -85,6 +94,7 @@ func (m *Meter) collect(last bool) {
 	}
 	now := countsOf(f)
 	now[servedBytes] = m.served.Load()
+	now[reads] += m.reads.Load()
 	now[writes] = uint64(max(int64(now[writes])+m.writes.Load(), 0)) // after read; see AddWrites
 	var added counts
 	for i, n := range now {
