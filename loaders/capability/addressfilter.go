@@ -5,13 +5,16 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+
+	"github.com/cocache/cocache/runtime/notice"
 )
 
 // addressFilter removes IP addresses from the errors of a tenant's connections. A tenant chooses the names
 // that its loaders look up, and could otherwise read the operator's DNS and learn the addresses of its machines.
 // The filter works where an error arises, so that no later message can have them. A nil filter changes nothing.
 type addressFilter struct {
-	log *slog.Logger // the operator's; may be nil
+	log      *slog.Logger // the operator's; may be nil
+	warnings notice.Notice
 }
 
 // dial returns a dialFunc whose errors name only the host that was asked for.
@@ -31,7 +34,7 @@ func (f *addressFilter) dialError(ctx context.Context, host string, err error) e
 	if f == nil || err == nil {
 		return err
 	}
-	if f.log != nil && !errors.Is(err, context.Canceled) {
+	if f.log != nil && !errors.Is(err, context.Canceled) && f.warnings.Due() {
 		f.log.WarnContext(ctx, "a tenant's loader cannot connect", "host", host, "error", err)
 	}
 	if denied, ok := errors.AsType[*deniedError](err); ok && !isAddress(host) {

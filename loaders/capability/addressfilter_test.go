@@ -10,7 +10,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/cocache/cocache/runtime/notice"
 	"github.com/cocache/cocache/tests/support/decoy"
 )
 
@@ -58,4 +60,20 @@ func TestTenantsErrorsHaveNoAddresses(t *testing.T) {
 		return new(net.Dialer).DialContext(ctx, "tcp", refusing)
 	}}
 	wantNoAddress(t, request("http://public.test:"+port, FetchConfig{}), "lookup public.test: no answer from the name server")
+}
+
+func TestTenantsFailedDialsDoNotFloodTheLog(t *testing.T) {
+	var log bytes.Buffer
+	origin := "http://" + decoy.Refusing(t)
+	f := newField(t).fetcher(t, FetchConfig{Origins: []string{origin}, Networks: loopback, UnderPlan: true, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	began := time.Now()
+	for range 50 {
+		if _, err := f.Begin().Do(t.Context(), FetchRequest{URL: origin}); err == nil {
+			t.Fatal("the request succeeded")
+		}
+	}
+	most := 1 + int(time.Since(began)/notice.Every)
+	if lines := strings.Count(log.String(), "cannot connect"); lines < 1 || lines > most {
+		t.Errorf("the log has %d lines, want 1 to %d", lines, most)
+	}
 }
