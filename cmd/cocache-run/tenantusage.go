@@ -111,12 +111,12 @@ func (u tenantUsage) showAll(ctx context.Context, s *streams, api *apiClient) er
 	if u.JSON {
 		return writeJSON(s.out, report)
 	}
-	rows := []string{"TENANT\tPLAN\tREADS\tHITS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED\tSERVED BYTES\tSTATE"}
+	rows := []string{"TENANT\tPLAN\tREADS\tHITS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED\tSTATE"} // scripts count these columns from both ends
 	for _, t := range report.Tenants {
 		c := cmp.Or(t.Period, t.Total)
 		state := word(t.Deleted, "deleted", word(t.Suspended.IsZero(), "active", "suspended"))
-		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%d\t%.3f\t%d\t%s\t%d\t%s", escapeControls(t.Name), escapeControls(t.Plan),
-			c.Reads, c.Hits, c.Writes, c.Loads, c.CPUSeconds, c.EgressBytes, top.Size(t.StoredBytes), c.ServedBytes, state))
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d\t%d\t%d\t%.3f\t%d\t%s\t%s", escapeControls(t.Name), escapeControls(t.Plan),
+			c.Reads, c.Hits, c.Writes, c.Loads, c.CPUSeconds, c.EgressBytes, top.Size(t.StoredBytes), state))
 	}
 	return writeTable(s.out, rows)
 }
