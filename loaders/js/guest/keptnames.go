@@ -1,7 +1,7 @@
 package guest
 
-// To keep a name, the bundler passes each function and class to a helper: __name(() => {}, "f"). Left as it is,
-// that call would hide the name from stack traces, and put the helper into the text of the enclosing function.
+// To keep a name, the bundler passes each function and class to a helper: __name(() => {}, "f"). Left as it is, that
+// call would slow every closure, hide its name from stack traces, and put the helper into the enclosing function's text.
 
 import (
 	"slices"
@@ -13,37 +13,86 @@ import (
 	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 )
 
-// nameHelper matches the helper's declaration, also in a minified bundle. No other variable of lowered code has its name.
-var nameHelper = lazy.Regexp(`([\w$]+) = \([\w$]+, [\w$]+\) => [\w$]+\([\w$]+, "name", \{ value(?:: [\w$]+)?, configurable: true \}\)`)
+// nameHelper matches the helper's text, also in a minified bundle.
+var nameHelper = lazy.Regexp(`^\([\w$]+, [\w$]+\) => [\w$]+\([\w$]+, "name", \{ value(?:: [\w$]+)?, configurable: true \}\)$`)
 
-// hideNameHelper removes both effects from the tree of code.
+// hideNameHelper removes those effects from the tree of code.
 func hideNameHelper(tree *ast.Program, code string) {
-	at := strings.Index(code, `, "name", { value`)
-	if at < 0 {
+	if !strings.Contains(code, `, "name", { value`) {
 		return
 	}
-	match := nameHelper().FindStringSubmatch(code[strings.LastIndexByte(code[:at], '\n')+1 : min(len(code), at+100)])
-	if match == nil {
+	helper, scope := findNameHelper(tree)
+	if scope == nil {
 		return
 	}
-	helper := match[1]
 	var calls []int
 	starts := map[*string]int{} // of the texts that toString returns
-	syntaxtree.Inspect(tree.Body, func(node any) bool {
+	syntaxtree.Inspect(scope, func(node any) bool {
 		if text := sourceText(node); text != nil && strings.Contains(*text, helper+"(") {
 			// A method's text starts before its node.
 			starts[text] = strings.LastIndex(code[:min(len(code), int(node.(ast.Node).Idx0())-1+len(*text))], *text)
 		}
-		if call, ok := node.(*ast.CallExpression); ok && len(call.ArgumentList) == 2 {
-			if callee, ok := call.Callee.(*ast.Identifier); ok && callee.Name.String() == helper {
-				calls = append(calls, int(callee.Idx)-1)
-				nameStatically(call)
+		if call := callOf(helper, node); call != nil {
+			calls = append(calls, int(call.Idx0())-1)
+		}
+		if value, variable := namedValue(node); value != nil {
+			if call := callOf(helper, *value); call != nil {
+				*value = nameStatically(call, variable)
+				calls = append(calls, int(call.Idx0())-1) // the walk may not reach it any more
 			}
 		}
 		return true
 	})
 	slices.Sort(calls)
-	replaceCallees(code, helper, calls, starts)
+	replaceCallees(code, helper, slices.Compact(calls), starts)
+}
+
+// findNameHelper returns the first helper, and the block that declares it. Lowering has renamed every variable that would shadow it.
+func findNameHelper(tree *ast.Program) (helper string, scope *ast.BlockStatement) {
+	syntaxtree.Inspect(tree.Body, func(node any) bool {
+		if block, ok := node.(*ast.BlockStatement); ok && scope == nil {
+			syntaxtree.Inspect(block.List, func(node any) bool {
+				if value, variable := namedValue(node); variable != "" && scope == nil {
+					if text := sourceText(*value); text != nil && nameHelper().MatchString(*text) {
+						helper, scope = variable, block
+					}
+				}
+				_, isDeclaration := node.(*ast.VariableStatement)
+				return isDeclaration
+			})
+		}
+		return scope == nil
+	})
+	return helper, scope
+}
+
+func callOf(helper string, node any) *ast.CallExpression {
+	if call, ok := node.(*ast.CallExpression); ok && len(call.ArgumentList) == 2 && identifierOf(call.Callee) == helper {
+		return call
+	}
+	return nil
+}
+
+func identifierOf(node any) string {
+	if id, ok := node.(*ast.Identifier); ok {
+		return id.Name.String()
+	}
+	return ""
+}
+
+// namedValue returns the child of node that may call the helper, and the variable that node declares with it.
+func namedValue(node any) (value *ast.Expression, variable string) {
+	switch n := node.(type) {
+	case *ast.Binding:
+		return &n.Initializer, identifierOf(n.Target)
+	case *ast.AssignExpression:
+		return &n.Right, ""
+	case *ast.PropertyKeyed:
+		return &n.Value, ""
+	case *ast.ExpressionStatement:
+		return &n.Expression, ""
+	}
+	return nil, ""
 }
 
 func sourceText(node any) *string {
@@ -58,13 +107,26 @@ func sourceText(node any) *string {
 	return nil
 }
 
-// nameStatically makes the argument ({ f: () => {} }).f, because stack traces have the names that the compiler knew.
-func nameStatically(call *ast.CallExpression) {
-	if name, ok := call.ArgumentList[1].(*ast.StringLiteral); ok && sourceText(call.ArgumentList[0]) != nil {
-		property := &ast.PropertyKeyed{Key: name, Kind: ast.PropertyKindValue, Value: call.ArgumentList[0]}
-		object := &ast.ObjectLiteral{LeftBrace: call.LeftParenthesis, Value: []ast.Property{property}}
-		call.ArgumentList[0] = &ast.DotExpression{Left: object, Identifier: ast.Identifier{Name: name.Value, Idx: name.Idx}}
+// nameStatically returns what replaces call. That is its argument if the language gives that the right name,
+// or ({ f: () => {} }).f, because stack traces have the names that the compiler knew.
+func nameStatically(call *ast.CallExpression, variable string) ast.Expression {
+	value := call.ArgumentList[0]
+	name, ok := call.ArgumentList[1].(*ast.StringLiteral)
+	if !ok || name.Value == "" || name.Value == "__proto__" {
+		return call
 	}
+	function, isFunction := value.(*ast.FunctionLiteral)
+	_, isArrow := value.(*ast.ArrowFunctionLiteral)
+	isAnonymous := isArrow || isFunction && function.Name == nil
+	switch text := name.Value.String(); {
+	case text == identifierOf(value), isAnonymous && text == variable:
+		return value
+	case !isAnonymous:
+		return call
+	}
+	property := &ast.PropertyKeyed{Key: name, Kind: ast.PropertyKindValue, Value: value}
+	object := &ast.ObjectLiteral{LeftBrace: call.LeftParenthesis, Value: []ast.Property{property}}
+	return &ast.DotExpression{Left: object, Identifier: ast.Identifier{Name: name.Value, Idx: name.Idx}}
 }
 
 // replaceCallees makes the texts call Object, which also returns its first argument. They then run outside the bundle,
