@@ -6,12 +6,13 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/loaders/js/guest"
 )
 
 // bundleSuffix replaces the entry point's extension in the default output of Build.
@@ -20,8 +21,9 @@ const bundleSuffix = ".bundle.js"
 var compiledExtensions = []string{".c", ".cc", ".cpp", ".h", ".hpp", ".go", ".rs", ".ts"}
 
 // entryPoint returns the script beside a default output of Build, and any other file itself.
+// Other bundlers use the same suffix, and may make other code of that script.
 func entryPoint(file string) string {
-	if stem, ok := strings.CutSuffix(file, bundleSuffix); ok {
+	if stem, ok := strings.CutSuffix(file, bundleSuffix); ok && guest.IsBundleFile(file) {
 		for _, extension := range scriptExtensions {
 			if statFile(stem+extension) != nil {
 				return stem + extension
@@ -43,7 +45,7 @@ func outdatedBuild(file string) []string {
 	}
 	for _, name := range sources {
 		if source := statFile(name); source != nil && source.ModTime().After(built.ModTime()) {
-			return []string{fmt.Sprintf("%s is older than %s, so it lacks the latest changes; build it again", file, name)}
+			return []string{fmt.Sprintf("%s is older than %s, so it may lack the latest changes; build it again", file, name)}
 		}
 	}
 	return nil
@@ -97,12 +99,15 @@ func FindDeployment(namespace string) (foundNamespace, file string, err error) {
 			found = append(found, target)
 		}
 	}
+	if len(found) == 0 && namespace != "" {
+		return "", "", Misuse("specify the namespace and the loader's file, because no *.test.yaml file in this directory names the namespace %q", namespace)
+	}
 	if len(found) != 1 {
 		return "", "", Misuse("specify the namespace and the loader's file, because the *.test.yaml files in this directory name %d such pairs instead of one", len(found))
 	}
 	namespace, file = found[0][0], found[0][1]
 	if outdated := outdatedBuild(file); outdated != nil {
-		return "", "", errors.New(outdated[0])
+		return "", "", fmt.Errorf("%s, or specify the namespace and that file", outdated[0])
 	}
 	return namespace, file, nil
 }

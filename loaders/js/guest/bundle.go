@@ -104,6 +104,12 @@ func realPath(name string) (string, error) {
 	return filepath.EvalSymlinks(name)
 }
 
+// IsBundleFile reports whether a file is a result of BundleSources.
+func IsBundleFile(name string) bool {
+	script, err := os.ReadFile(name)
+	return err == nil && isBundle(script, false)
+}
+
 func isBundle(script []byte, mustBeMinified bool) bool {
 	if i := bytes.LastIndex(script, []byte("\n"+sourceMapComment)); i >= 0 {
 		script = script[:i+1]
