@@ -119,6 +119,9 @@ func (b *Budget) decide() []func() {
 		r.borrow()
 		r.makeRoom(r.serve())
 	}
+	if b.needed <= b.borrowed {
+		b.settled = b.hardLimit()
+	}
 	for h := range b.processes {
 		// A process that was ended stays paused until it is gone.
 		if paused := h.waits.isRunning(); paused != h.paused && h.Err() == nil {
@@ -266,9 +269,10 @@ func (r *round) serve() (shortfall int64) {
 	ownedWith := func(w *waiter) int64 { return r.owned[w.holder.owner()] + w.size.total() }
 	slices.SortStableFunc(r.waiters, func(x, y *waiter) int { return cmp.Compare(ownedWith(x), ownedWith(y)) })
 	ceiling := r.hardLimit()
-	// Waiters can wait for a loan. Memory that is in use already may anticipate only a third of it.
+	// Waiters can wait for a loan. Memory that is in use already may anticipate only a third of it, unless the loan
+	// replaces room that the holders had before.
 	pending := max(r.needed-r.borrowed, 0)
-	shortfall = r.used() - ceiling - pending/3
+	shortfall = r.used() - max(ceiling+pending/3, min(ceiling+pending, r.settled))
 	isOvertaking := false // an earlier waiter has got nothing
 	for _, w := range r.waiters {
 		h := w.holder

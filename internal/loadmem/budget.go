@@ -92,6 +92,7 @@ type Budget struct {
 	needed     int64 // of ceiling.Lendable and ceiling.Extra
 	neededAt   time.Time
 	borrowed   int64 // of needed
+	settled    int64 // hardLimit, at the last round without a pending loan
 	halfFullAt time.Time
 	refused    time.Time // see refuseLate
 	waiters    []*waiter

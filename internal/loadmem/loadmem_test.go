@@ -306,6 +306,24 @@ func TestHoldersBorrowBelowTheThresholdIfThatIsNotBacked(t *testing.T) {
 	})
 }
 
+func TestCallsSurviveWhileALoanReplacesMemoryThatWasBacked(t *testing.T) {
+	onStage(t, 40, 140, func(s *stage) {
+		first, second := s.instance("a", 80), s.instance("b", 70)
+		time.Sleep(2 * idleInterval)
+		evicted := make(chan struct{})
+		defer close(evicted)
+		s.mu.Lock()
+		ceiling := s.ceiling
+		s.mu.Unlock()
+		ceiling.Unbacked = 120 * mebibyte
+		ceiling.Lend = func(int64) { <-evicted }
+		s.SetCeiling(ceiling)
+		settle()
+		s.expectEnded(false, first, second)
+		s.expectWaiting(s.ask(first, 1))
+	})
+}
+
 func TestTheLeaderBorrowsWhatProcessesTookBeforeTheirPause(t *testing.T) {
 	onStage(t, 40, 140, func(s *stage) {
 		leader, other := s.process("a", 80), s.process("b", 70)
