@@ -24,6 +24,8 @@ const (
 	patience = time.Second
 	// loanStep is the unit of borrowing, which may evict cached values each time.
 	loanStep = 16 << 20
+	// unbackedStep is the unit in which the unbacked part of the ceiling is borrowed, if that is large.
+	unbackedStep = 128 << 20
 	// Unmeasured allows for what processes allocate between two measurements on a busy machine.
 	Unmeasured = 32 << 20
 	// calmTime is how long a loan, and the collector's faster pace, outlast their cause.
@@ -246,6 +248,8 @@ func (r *round) borrow() {
 	}
 	if busy <= r.limitWithoutLoan() {
 		needed = 0
+	} else if unused := r.threshold() - busy; unused > 0 {
+		needed -= unused / unbackedStep * unbackedStep
 	}
 	if needed >= r.needed || time.Since(r.neededAt) >= calmTime {
 		r.needed, r.neededAt = needed, time.Now()

@@ -324,6 +324,18 @@ func TestCallsSurviveWhileALoanReplacesMemoryThatWasBacked(t *testing.T) {
 	})
 }
 
+func TestALargeUnbackedPartIsBorrowedAsFarAsItIsNeeded(t *testing.T) {
+	onStage(t, 190, 190, func(s *stage) {
+		h := s.instance("a", 0)
+		for _, step := range []struct{ growth, lent int64 }{{20, 62}, {100, 190}} {
+			s.expect(s.ask(h, step.growth), nil)
+			if got := s.lent.Load(); got != step.lent {
+				t.Errorf("%d MiB are lent, want %d", got, step.lent)
+			}
+		}
+	})
+}
+
 func TestTheLeaderBorrowsWhatProcessesTookBeforeTheirPause(t *testing.T) {
 	onStage(t, 40, 140, func(s *stage) {
 		leader, other := s.process("a", 80), s.process("b", 70)
