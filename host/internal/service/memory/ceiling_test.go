@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"fmt"
 	"log/slog"
 	"runtime/debug"
 	"testing"
@@ -55,6 +56,40 @@ func TestTheServicesOwnMemoryIsBorrowedBeforeItLowersTheCeiling(t *testing.T) {
 				t.Errorf("the ceiling is %d MiB, of which %d are not backed", got.Bytes/mebibyte, got.Unbacked/mebibyte)
 			}
 		})
+	}
+}
+
+func TestTheServicesOwnMemoryMayFillASmallGOMEMLIMIT(t *testing.T) {
+	for name, c := range map[string]struct{ memory, goLimit, excess int64 }{ // in MiB
+		"on a large machine":  {memory: 8192, goLimit: 256},
+		"on a small machine":  {memory: 256, goLimit: 256, excess: 160},
+		"a guaranteed limit":  {memory: 8192, goLimit: 512, excess: 160},
+		"somewhat below that": {memory: 8192, goLimit: 448, excess: 96},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inContainer(t, c.memory*mebibyte)
+			lastLimit.Store(&Limit{Bytes: c.memory * mebibyte})
+			t.Setenv("GOMEMLIMIT", fmt.Sprint(c.goLimit, "MiB"))
+			defer debug.SetMemoryLimit(debug.SetMemoryLimit(c.goLimit * mebibyte))
+			local := NewLocal(Settings{}, slog.Default())
+			local.setOwnBytes(200 * mebibyte)
+			if got := local.excess / mebibyte; got != c.excess {
+				t.Errorf("the excess is %d MiB, want %d", got, c.excess)
+			}
+		})
+	}
+}
+
+func TestAnEvictionDoesNotHideTheServicesOwnHeap(t *testing.T) {
+	for name, c := range map[string]struct{ previous, live, cachedBefore, cached, want int64 }{
+		"evicted before the collection": {previous: 80, live: 96, cachedBefore: 128, cached: 16, want: 80},
+		"evicted during the collection": {previous: 80, live: 208, cachedBefore: 128, cached: 16, want: 80},
+		"the service has shrunk":        {previous: 80, live: 158, cachedBefore: 128, cached: 128, want: 30},
+		"both have grown":               {previous: 30, live: 208, cachedBefore: 100, cached: 128, want: 80},
+	} {
+		if got := ownHeap(c.previous, c.live, c.cachedBefore, c.cached); got != c.want {
+			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
 	}
 }
 

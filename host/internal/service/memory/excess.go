@@ -14,21 +14,29 @@ const (
 	serviceHeapBytes = 40 << 20
 	// excessStep is the unit of the excess, so that a steady service has a steady ceiling.
 	excessStep = 8 << 20
+	// leastGuaranteedLimit is the lowest memory limit that the ceiling is meant to keep.
+	leastGuaranteedLimit = 512 << 20
 )
 
 // WatchExcess measures the excess after each garbage collection, until ctx ends.
 func (l *Local) WatchExcess(ctx context.Context) {
+	var own int64
 	for {
-		// The live heap includes values that were evicted during the collection.
 		cachedBefore := l.Budget.Used()
 		select {
 		case <-ctx.Done():
 			return
 		case <-nextCollection():
 		}
-		own := liveHeap() - max(cachedBefore, l.Budget.Used()) - l.loaderMemory.HeapBytes()
+		own = ownHeap(own, liveHeap()-l.loaderMemory.HeapBytes(), cachedBefore, l.Budget.Used())
 		l.setOwnBytes(own + own*otherGCPercent/100 + runtimeOverhead())
 	}
+}
+
+// ownHeap returns the live heap without cached values. That may or may not include the values that were evicted since the
+// previous collection, so the previous result stands if it is possible.
+func ownHeap(previous, live, cachedBefore, cached int64) int64 {
+	return max(live-max(cachedBefore, cached), min(previous, live-cached))
 }
 
 // setOwnBytes records the Go runtime's memory apart from cached values and loaders.
@@ -36,6 +44,7 @@ func (l *Local) setOwnBytes(bytes int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	assumed := serviceHeapBytes + l.code + 2*l.settings.Load().EmbeddedBytes
+	assumed += max(min(available(), leastGuaranteedLimit)-limitOfLoaders(), 0) // a lower GOMEMLIMIT is for the Go heap to fill
 	excess := max(bytes-assumed+excessStep-1, 0) / excessStep * excessStep
 	if excess != l.excess {
 		l.excess = excess
