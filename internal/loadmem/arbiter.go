@@ -362,16 +362,20 @@ func (r *round) end(h *Holder) {
 	r.dropWaiters(func(w *waiter) bool { return w.holder == h })
 }
 
-// warn reports the tenant that holds the most, unless that was done lately.
+// warn reports the tenant that holds and asks for the most, unless that was done lately.
 func (r *round) warn() {
 	if !r.warning.Due() {
 		return
 	}
 	tenants := map[string]int64{}
 	var largest string
+	asked := map[*Holder]int64{}
+	for _, w := range r.waiters {
+		asked[w.holder] += w.size.total()
+	}
 	for h := range r.holders {
 		if o := h.owner(); o.shared == nil {
-			tenants[o.tenant] += h.size.total()
+			tenants[o.tenant] += h.size.total() + asked[h]
 			if tenants[o.tenant] >= tenants[largest] {
 				largest = o.tenant
 			}

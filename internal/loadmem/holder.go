@@ -142,6 +142,13 @@ func (h *Holder) Err() error {
 	return nil
 }
 
+// Fail makes Err return the ceiling's error, for a call that has run out of time after a wait for memory.
+func (h *Holder) Fail() {
+	h.budget.mu.Lock()
+	defer h.budget.mu.Unlock()
+	h.ended.CompareAndSwap(nil, new(h.budget.ceiling.Err))
+}
+
 // Waited returns for how long the holder has waited for memory, in all its life.
 func (h *Holder) Waited() time.Duration {
 	if h == nil {

@@ -21,6 +21,8 @@ import (
 const (
 	// paceWindow is the least time over which the pace of completions is measured.
 	paceWindow = 750 * time.Millisecond
+	// shortageTime is how long a wait for memory can show in that pace.
+	shortageTime = 5 * time.Second
 	// The part of its remaining time that a load may be expected to wait. The first is lower, so that
 	// nearly all refusals come before a load has made a request.
 	newLoadShare    = 0.7
@@ -31,12 +33,19 @@ const (
 type backlog struct {
 	loads    []*load // oldest first
 	reviewed time.Time
+	shortage shortage
 
 	// These are zero unless loads have been queued at every review since windowStart.
 	windowStart time.Time
 	completions int
 	intervals   [2]time.Duration // between two completions, in the last two windows
 	overloaded  bool             // a queued load has been refused
+}
+
+// shortage is the last call of RefuseLate.
+type shortage struct {
+	at  time.Time
+	err error
 }
 
 // load is one call of Run. It may have several tasks, one after another.
@@ -81,7 +90,17 @@ func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout ti
 		}
 	}
 	wait.Sleep(ctx, time.Until(now.Add(maxWait))) // or a batch would repeat the call at once
-	return cmp.Or(ctx.Err(), loader.ErrNotStarted)
+	return cmp.Or(ctx.Err(), l.refusal())
+}
+
+// refusal names the shortage instead of the lease, if that has slowed the loader while its pace was measured.
+func (l *load) refusal() error {
+	l.account.scheduler.mu.Lock()
+	defer l.account.scheduler.mu.Unlock()
+	if s := l.account.backlog.shortage; !l.isBatch && time.Since(s.at) < shortageTime {
+		return s.err
+	}
+	return loader.ErrNotStarted
 }
 
 // loadOf returns the account's load that ctx belongs to, or nil.
@@ -100,6 +119,7 @@ func RefuseLate(a *Account, margin time.Duration, err error) {
 	}
 	a.scheduler.mu.Lock()
 	defer a.scheduler.mu.Unlock()
+	a.backlog.shortage = shortage{time.Now(), err}
 	for _, l := range a.backlog.loads {
 		if time.Until(l.deadline) <= margin {
 			l.refuse(err)
@@ -198,7 +218,7 @@ func (b *backlog) review(now time.Time) {
 	}
 	b.reviewed = now
 	if !slices.ContainsFunc(b.loads, func(l *load) bool { return l.isQueued() && l.hasPriority() }) {
-		*b = backlog{loads: b.loads, reviewed: now}
+		*b = backlog{loads: b.loads, reviewed: now, shortage: b.shortage}
 	} else if b.windowStart.IsZero() {
 		b.windowStart = now
 	}

@@ -131,6 +131,23 @@ func TestBurstFinishesWhatFitsItsLease(t *testing.T) {
 	}
 }
 
+func TestARefusalNamesTheShortageThatHasSlowedTheLoader(t *testing.T) {
+	errShort := fmt.Errorf("no memory: %w", loader.ErrHostResources)
+	var burst outcomes
+	withLoads(t, func(loads *sync.WaitGroup, a, _ *Account) {
+		for range 200 {
+			loads.Go(func() { burst.loadKey(a, 0, 200*time.Millisecond) })
+		}
+		for range lease / time.Second {
+			RefuseLate(a, 0, errShort)
+			time.Sleep(time.Second)
+		}
+	})
+	if burst.refused > 0 || burst.stored == 200 {
+		t.Errorf("refusals must fail with the shortage: %v", &burst)
+	}
+}
+
 func TestLastingOverloadKeepsTheRateAndRefusesEarly(t *testing.T) {
 	const duration, overload = 40 * time.Second, 5
 	for _, c := range []struct{ origin, cost time.Duration }{

@@ -45,17 +45,34 @@ func TestAModuleCannotHandleAGrowthThatTheServiceRefuses(t *testing.T) {
 	})
 }
 
-func TestAResponseCountsTowardTheCeiling(t *testing.T) {
+// fetchLarge returns what a loader needs to fetch 4 MiB, and a key with which it would not read that body.
+func fetchLarge(t *testing.T) (_ capability.Set, key string) {
 	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 4<<20)) }))
-	defer origin.Close()
+	t.Cleanup(origin.Close)
 	fetcher, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: []string{origin.URL}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = fetcher.Close() }()
-	capabilities := capability.Set{Log: quiet().Log, Fetch: fetcher}
+	t.Cleanup(func() { _ = fetcher.Close() })
+	return capability.Set{Log: quiet().Log, Fetch: fetcher}, "follow/" + origin.URL
+}
+
+func TestAResponseCountsTowardTheCeiling(t *testing.T) {
+	capabilities, key := fetchLarge(t)
 	l := mustOpen(t, Spec{Module: guestC(t), Timeout: time.Minute, Budget: withCeiling(t, 2<<20), Capabilities: capabilities})
-	expectEndedForMemory(t, l, "follow/"+origin.URL) // which would not read the body
+	expectEndedForMemory(t, l, key)
+}
+
+func TestATimeoutWhileAResponseWaitsForMemoryIsNotTheOrigins(t *testing.T) {
+	capabilities, key := fetchLarge(t)
+	b := withCeiling(t, 32<<20)
+	l := mustOpen(t, Spec{Module: guestC(t), Timeout: 3 * time.Second, Budget: b, Capabilities: capabilities})
+	other, err := budget.Of(b).Claim(t.Context(), loadmem.Options{}, loadmem.Size{Mapped: 30 << 20}) // which cannot be ended
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Remove()
+	expectEndedForMemory(t, l, key)
 }

@@ -131,6 +131,9 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	capability.Spend(ctx, c.Spent(), int64(slot.inst.module.Memory().Size()))
 	reported := reportedFailures(out)
 	full = c.memory.refused && (err != nil || len(reported) > 0) && c.Err() == nil
+	if err != nil && errors.Is(c.Err(), context.DeadlineExceeded) {
+		slot.failIfDelayed()
+	}
 	// Whatever went wrong may have left the guest's memory half changed or full.
 	switch {
 	case slot.holder.Err() != nil:

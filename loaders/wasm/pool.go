@@ -187,7 +187,7 @@ func (p *pool) release(s *slot) {
 		p.typical += (used - p.typical) / 8
 	}
 	s.call, s.callBytes = nil, 0
-	s.cancel = nil
+	s.cancel, s.isDelayed = nil, false
 	if s.inst != nil && s.holder.Err() != nil {
 		s.discard(causeCeiling)
 	}

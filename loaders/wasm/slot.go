@@ -38,6 +38,7 @@ type slot struct {
 	held          loadmem.Size       // by holder, for the instance
 	buffers       int64              // held by holder, for the call
 	cancel        context.CancelFunc // ends the call; may be nil
+	isDelayed     bool               // a response has waited for holder, while the call's time went on
 }
 
 var _ hostcall.Resources = (*slot)(nil)
@@ -164,11 +165,28 @@ func (s *slot) hold(ctx context.Context, size loadmem.Size) error {
 	if s.holder.TryGrow(size) {
 		return nil
 	}
+	if _, isGuest := ctx.(guestContext); !isGuest {
+		s.isDelayed = true
+	}
 	return s.pool.waitForMemory(ctx, func(ctx context.Context) error {
 		s.pool.mu.Unlock()
 		defer s.pool.mu.Lock()
 		return s.holder.Grow(ctx, size)
 	})
+}
+
+// failIfDelayed blames the ceiling for a call's timeout, if one of its responses has waited for memory.
+func (s *slot) failIfDelayed() {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	if s.isDelayed {
+		s.holder.Fail()
+	}
+}
+
+// guestContext is a call, whose time can stand still.
+type guestContext interface {
+	AwaitShared(func(context.Context) error) error
 }
 
 // waitForMemory calls wait, and admits no call meanwhile. If ctx is a call, its guest is waiting, and its
@@ -179,9 +197,7 @@ func (p *pool) waitForMemory(ctx context.Context, wait func(context.Context) err
 		p.starved--
 		p.notify()
 	}()
-	if guest, ok := ctx.(interface {
-		AwaitShared(func(context.Context) error) error
-	}); ok {
+	if guest, ok := ctx.(guestContext); ok {
 		return guest.AwaitShared(wait)
 	}
 	return wait(ctx)

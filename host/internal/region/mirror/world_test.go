@@ -356,6 +356,10 @@ func (s *site) Delete(_ context.Context, tenant, id string) error {
 	return nil
 }
 
+func (s *site) DeletedSince(context.Context, time.Time) ([]usage.DeletedTenant, error) {
+	return nil, nil
+}
+
 func (s *site) Archived(context.Context, string) ([]usage.Statement, error) {
 	if last := s.deleted.Load(); last != nil {
 		return []usage.Statement{*last}, nil
