@@ -63,16 +63,55 @@ func TestWarningsOfACallThatSucceeds(t *testing.T) {
 		"unknown options": {`for (const _ of [1, 2]) ctx.value("a", { tag: [] })
 			ctx.value(new Response(""), { TTL: 1 }); ctx.bytes("a", { type: 1 }); ctx.absent({ noStore: true }); ctx.retry("a", { ttl: "1s" })`,
 			[]string{`ctx.value: the unknown option \"tag\"`, `\"TTL\"`, "ctx.bytes: ", `ctx.absent: the unknown option \"noStore\"`, "are after"}},
-		"many options": {`for (let i = 0; i < 1000; i++) ctx.value("a", { [i]: 1 })`, strings.Fields(strings.Repeat("unknown ", 16))},
-		"proxy":        {`ctx.value("a", new Proxy({}, { ownKeys() { throw 1 } }))`, nil},
+		"many options":  {`for (let i = 0; i < 1000; i++) ctx.value("a", { [i]: 1 })`, strings.Fields(strings.Repeat("unknown ", 16))},
+		"dropped retry": {`ctx.retry("down"); return "ok"`, []string{"return it unchanged"}},
+		"copied value":  {`return { ...ctx.value("a", { ttl: "1m" }), b: "ok" }.b`, []string{"return it unchanged"}},
+		"proxy":         {`ctx.value("a", new Proxy({}, { ownKeys() { throw 1 } }))`, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBoth(t, func(t *testing.T, in js.Spec) {
-				s, log := withLog(in, `export async function load(key, ctx) {`+c.body+`; return "ok" }`)
+				s, log := withLog(in, `export async function load(key, ctx) {`+c.body+`; return ctx.value("ok") }`)
 				expectLoad(t, open(t, s), "a", "ok")
 				expectLines(t, log, c.want...)
 			})
 		})
+	}
+}
+
+// No operation gets its result before the script waits, so these do not depend on timing.
+func TestWarningOfPendingOperations(t *testing.T) {
+	const start = `const c = new AbortController(), start = (signal) => fetch("/a", { signal }).catch(() => {});`
+	for body, want := range map[string]int{
+		`[1, 2].forEach(async () => { await start() })`: 1,
+		`ctx.get("orgs", "a")`:                          1,
+		`ctx.sleep(1e6); setTimeout(() => {}, 1e6)`:     0,
+		`await ctx.sleep(1); start()`:                   1,
+		`await start()`:                                 0,
+		`start(c.signal); c.abort()`:                    0,
+		`start(c.signal); start(); c.abort()`:           1,
+		`await start(c.signal); c.abort(); start()`:     1,
+		`ctx.waitUntil(start())`:                        0,
+	} {
+		inBoth(t, func(t *testing.T, in js.Spec) {
+			s, log := withLog(in, `export default { async fetch(request, env, ctx) {`+start+body+`; return new Response("") } }`)
+			_, err := open(t, s).Load(t.Context(), loader.Request{Key: "/"})
+			if err != nil || strings.Count(log.String(), "read pending") != want {
+				t.Errorf("%s: got %v, want %d warnings in: %s", body, err, want, log)
+			}
+		})
+	}
+}
+
+func TestUnusedResultOfABatch(t *testing.T) {
+	for second, want := range map[string][]string{
+		`(ctx.absent(), "b")`: {"return it unchanged"},
+		`ctx.absent()`:        nil,
+	} {
+		s, log := withLog(js.Spec{Isolation: js.Trusted}, `export function load() {}; export const loadAll = (keys, ctx) => ["a", `+second+`]`)
+		if _, err := open(t, s).(loader.BatchLoader).LoadAll(t.Context(), []loader.Request{{Key: "a"}, {Key: "b"}}); err != nil {
+			t.Fatal(err)
+		}
+		expectLines(t, log, want...)
 	}
 }
 

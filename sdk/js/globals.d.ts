@@ -141,7 +141,7 @@ declare class File extends Blob {
 
 // Fetch
 
-/** Has the same allow list and limits as ctx.fetch. It resolves once the whole body has arrived. */
+/** Has the same allow list and limits as ctx.fetch. It resolves once the whole body has arrived. As in Node.js, it ignores unknown options. */
 declare function fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response>
 
 type RequestInfo = string | Request

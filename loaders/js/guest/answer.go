@@ -20,6 +20,7 @@ import (
 func (r *run) answer(o loader.Outcome) goja.Value { return r.newAnswer(&answerObject{outcome: o}) }
 
 func (r *run) newAnswer(a *answerObject) goja.Value {
+	r.madeAnswer = true
 	object := r.rt.NewDynamicObject(a)
 	if err := object.SetPrototype(r.answerProto); err != nil {
 		panic(err)
@@ -40,11 +41,12 @@ func (*answerObject) Has(string) bool             { return false }
 func (*answerObject) Delete(string) bool          { return true }
 func (*answerObject) Keys() []string              { return nil }
 
-// answerOf returns the answer that o is, if any.
-func answerOf(o *goja.Object) (*answerObject, bool) {
+// answerOf returns the answer that o is, if any, and notes that the call has used one.
+func (r *run) answerOf(o *goja.Object) (*answerObject, bool) {
 	if o.ExportType() != reflect.TypeFor[*answerObject]() {
 		return nil, false
 	}
+	r.usedAnswer = true
 	return o.Export().(*answerObject), true
 }
 

@@ -147,6 +147,9 @@ func (r *run) sleep(c goja.FunctionCall) goja.Value {
 		panic(r.rt.NewTypeError("ctx.sleep: expected a non-negative number of milliseconds, got %v", ms))
 	}
 	d := time.Duration(min(ms, float64(math.MaxInt64/int64(time.Millisecond)/2)) * float64(time.Millisecond))
+	r.checkPending() // before counting the sleep
+	call := r.callState
+	call.unneeded++
 	return r.async(func(ctx context.Context) func() (goja.Value, error) {
 		t := time.NewTimer(d)
 		defer t.Stop()
@@ -154,6 +157,6 @@ func (r *run) sleep(c goja.FunctionCall) goja.Value {
 		case <-t.C:
 		case <-ctx.Done():
 		}
-		return func() (goja.Value, error) { return goja.Undefined(), nil }
+		return func() (goja.Value, error) { call.unneeded--; return goja.Undefined(), nil }
 	})
 }

@@ -188,7 +188,7 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 		return loader.Outcome{Result: loader.Result{Status: loader.Absent}}
 	}
 	if o, ok := v.(*goja.Object); ok {
-		if a, ok := answerOf(o); ok && a.response != nil {
+		if a, ok := r.answerOf(o); ok && a.response != nil {
 			return r.respond(a.response, a.outcome.Result, false)
 		} else if ok {
 			return a.outcome

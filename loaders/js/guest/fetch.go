@@ -19,10 +19,14 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 	h.checkPending() // before deriving a context that only the operation releases
 	host, call := h.host, h.callState
 	ctx, cancel := context.WithCancel(h.ctx)
-	return h.async(func(context.Context) func() (goja.Value, error) {
+	var aborted, settled bool
+	response := h.async(func(context.Context) func() (goja.Value, error) {
 		defer cancel()
 		resp, err := host.Fetch(ctx, req)
 		return func() (goja.Value, error) {
+			if settled = true; aborted {
+				call.unneeded--
+			}
 			if err != nil {
 				thrown := h.hostError("TypeError", err)
 				failed(thrown, err)
@@ -33,7 +37,13 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 			}
 			return respond(resp), nil
 		}
-	}), cancel
+	})
+	return response, func() {
+		if cancel(); !aborted && !settled {
+			aborted = true
+			call.unneeded++
+		}
+	}
 }
 
 // Environment returns the value of process.env.

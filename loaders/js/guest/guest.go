@@ -108,7 +108,7 @@ func (s *Script) Run(ctx context.Context, h Host, c Call) (out []loader.Outcome,
 	err = s.within(ctx, h, c, func(r *run, entry entry) (err error) {
 		if c.Batch {
 			out, err = r.loadAll(entry)
-			return err
+			return r.warnOfUnused(err)
 		}
 		load := r.load
 		if c.Derive {
@@ -116,7 +116,7 @@ func (s *Script) Run(ctx context.Context, h Host, c Call) (out []loader.Outcome,
 		}
 		o, err := load(entry, c.Requests[0])
 		out = []loader.Outcome{o}
-		return err
+		return r.warnOfUnused(err)
 	})
 	return out, err
 }

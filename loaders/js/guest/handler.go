@@ -94,7 +94,7 @@ func (r *run) newRequest(url string) goja.Value {
 // handlerOutcome accepts a Response, or a result that a method of ctx has made.
 func (r *run) handlerOutcome(v goja.Value) loader.Outcome {
 	if o, ok := v.(*goja.Object); ok {
-		if a, ok := answerOf(o); ok && a.response != nil {
+		if a, ok := r.answerOf(o); ok && a.response != nil {
 			return r.respond(a.response, a.outcome.Result, true)
 		} else if ok {
 			return a.outcome
@@ -139,9 +139,8 @@ func (r *run) newEnv() goja.Value {
 // newHandlerContext extends ctx. Nothing of a call outlives it, so waitUntil has no effect.
 func (r *run) newHandlerContext() goja.Value {
 	ctx := r.rt.CreateObject(r.context)
-	for _, name := range []string{"waitUntil", "passThroughOnException"} {
-		r.defineMember(ctx, name, func(goja.FunctionCall) goja.Value { return goja.Undefined() })
-	}
+	r.defineMember(ctx, "waitUntil", func(goja.FunctionCall) goja.Value { r.waitsUntil = true; return goja.Undefined() })
+	r.defineMember(ctx, "passThroughOnException", func(goja.FunctionCall) goja.Value { return goja.Undefined() })
 	return ctx
 }
 

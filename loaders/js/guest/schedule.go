@@ -31,6 +31,10 @@ type callState struct {
 	warned       []string
 	rejected     *goja.Promise // see describeRejection; only the call's own goroutine uses it
 	rejectedWith string
+	unneeded     int  // the sleeps and aborted requests among the pending operations
+	waitsUntil   bool // the script has called waitUntil, so it expects unfinished work
+	madeAnswer   bool
+	usedAnswer   bool
 
 	activity activityFilter
 	awaited  *goja.Promise // while the call is suspended

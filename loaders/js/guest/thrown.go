@@ -66,7 +66,7 @@ func (r *run) thrown(v goja.Value) error {
 		if err := r.hostErrors[weak.Make(o)]; err != nil {
 			return r.failure(err)
 		}
-		if a, ok := answerOf(o); ok {
+		if a, ok := r.answerOf(o); ok {
 			if a.outcome.Err != nil {
 				return a.outcome.Err
 			}

@@ -37,6 +37,17 @@ func (r *run) warnOfUnknown(function string, options *goja.Object, known []strin
 	}
 }
 
+// warnOfUnused logs what a successful call leaves behind. It returns err, the call's failure.
+func (c *callState) warnOfUnused(err error) error {
+	if err == nil && !c.waitsUntil && c.pending > len(c.timers)+c.unneeded {
+		c.Warn("the call has ended with a request, query or read pending, which is canceled; if the result needs it, await it")
+	}
+	if err == nil && c.madeAnswer && !c.usedAnswer {
+		c.Warn("the result of ctx.value, ctx.bytes, ctx.absent or ctx.retry is ignored, because the call has returned something else; to use it, return it unchanged")
+	}
+	return err
+}
+
 // rejection is a rejected promise without a handler. The runtime lists them, because with pooled state one call may
 // handle another's.
 type rejection struct {
