@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/sdk/abi"
 	"github.com/cocache/cocache/tests/capture"
 	"github.com/cocache/cocache/tests/support/decoy"
 )
@@ -172,6 +173,16 @@ func TestEnginesNameTheSameCause(t *testing.T) {
 		}
 		checkModule(t, plugins, false, module)
 	})
+}
+
+func TestComputedTTLInCDoesNotWrapAround(t *testing.T) {
+	l := mustOpen(t, Spec{Module: built(t, "c")})
+	if r, err := l.Load(t.Context(), loader.Request{Key: "ttl-past"}); err == nil || !strings.Contains(err.Error(), "without caching it") {
+		t.Errorf("an elapsed TTL: got %v, %v", r.TTL, err)
+	}
+	if r, err := l.Load(t.Context(), loader.Request{Key: "ttl-long"}); err != nil || r.TTL.Milliseconds() != int64(abi.TTLMax) {
+		t.Errorf("a long TTL: got %v, %v", r.TTL, err)
+	}
 }
 
 func TestNoKeyOfABatchGetsAnothersCause(t *testing.T) {

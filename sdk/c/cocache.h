@@ -177,7 +177,7 @@ typedef struct {
  * assign bytes through cocache_copy: answer->content_type = cocache_copy(cocache_text(type)). */
 typedef struct {
   uint32_t status; /* one of the COCACHE_STATUS numbers */
-  uint32_t ttl_ms; /* milliseconds or a COCACHE_TTL word; 0 is an error */
+  uint32_t ttl_ms; /* milliseconds or a COCACHE_TTL word; 0 is an error. A negative number wraps around, so compute it with cocache_ttl. */
   uint64_t version;
   cocache_bytes body;
   cocache_bytes content_type; /* of a raw value; may be empty */
@@ -308,8 +308,8 @@ static inline uint8_t *cocache_put_body(uint8_t *p, cocache_bytes body) {
   return p;
 }
 
-/* cocache_value answers with a copy of the bytes, which overwrites the answer's earlier value.
- * It traps if memory is exhausted. */
+/* cocache_value answers with a copy of the bytes, which overwrites the answer's earlier value
+ * and cocache_no_store. It traps if memory is exhausted. */
 static inline void cocache_value(cocache_answer *a, const void *ptr, uint32_t len) {
   a->status = COCACHE_STATUS_VALUE;
   if (a != cocache_out_answer) {
@@ -357,7 +357,13 @@ static inline void cocache_respond(cocache_answer *a, uint32_t status, const coc
   a->body = cocache_slice(message.ptr, (uint32_t)size);
 }
 
-/* cocache_no_store returns the value to waiting readers without caching it. */
+/* cocache_ttl sets a computed TTL, such as expires - cocache_now_ms(). The host refuses one that has elapsed. */
+static inline void cocache_ttl(cocache_answer *a, int64_t ms) {
+  a->ttl_ms = ms < 0 ? 0 : ms > COCACHE_TTL_MAX ? COCACHE_TTL_MAX : (uint32_t)ms;
+}
+
+/* cocache_no_store returns the value to waiting readers without caching it. Call it after cocache_value or
+ * cocache_respond, which undo it. It has no effect on cocache_absent; give that a TTL of 1 ms instead. */
 static inline void cocache_no_store(cocache_answer *a) {
   if (a->status == COCACHE_STATUS_VALUE) a->status = COCACHE_STATUS_NO_STORE;
   if (a->status == COCACHE_STATUS_RESPONSE) a->status = COCACHE_STATUS_RESPONSE_NO_STORE;

@@ -38,7 +38,7 @@ static void return_user(cocache_answer *answer, int32_t handle, cocache_bytes id
   cocache_add(&tag, id);
   cocache_value(answer, body.ptr, body.len);
   cocache_tag(answer, cocache_slice(tag.ptr, tag.len));
-  answer->ttl_ms = 5 * 60 * 1000;
+  cocache_ttl(answer, 5 * 60 * 1000);
 }
 
 /* Loads the user whose ID is the key. */

@@ -226,9 +226,11 @@ void cocache_handle(const cocache_request *r, cocache_answer *a) {
   else if (r->batch && cocache_is(key, "leave-out")) cocache_absent(a);
   else if (cocache_is(key, "retry")) cocache_retry(a, "try later", 3000);
   else if (cocache_is(key, "error")) cocache_error(a, "E_LUCK", "no such luck");
-  else if (cocache_is(key, "ttl")) a->ttl_ms = 300000;
+  else if (cocache_is(key, "ttl")) cocache_ttl(a, 300000);
   else if (cocache_is(key, "ttl-forever")) a->ttl_ms = COCACHE_TTL_FOREVER;
   else if (cocache_is(key, "ttl-zero")) a->ttl_ms = 0;
+  else if (cocache_is(key, "ttl-past")) cocache_ttl(a, r->deadline - 86400000 - cocache_now_ms());
+  else if (cocache_is(key, "ttl-long")) cocache_ttl(a, COCACHE_TTL_DEFAULT);
   else if (cocache_is(key, "version")) a->version = ~(uint64_t)0;
   else if (cocache_is(key, "no-store")) cocache_no_store(a);
   else if (cocache_is(key, "background")) text(a, r->background ? "true" : "false");
