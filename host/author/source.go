@@ -51,16 +51,29 @@ func outdatedBuild(file string) []string {
 	return nil
 }
 
-// compiledSources lists the sources in a directory that has a template's build script.
+// otherFolders hold packages, build outputs and tests.
+var otherFolders = []string{"node_modules", "target", "build", "dist", "tests", "testdata"}
+
+const (
+	maxSourceEntries = 10000 // after which compiledSources opens no further folder
+	maxSourceDepth   = 8
+)
+
+// compiledSources lists the sources below a directory that has a template's build script, the nearest first.
 func compiledSources(dir string) (names []string) {
 	if statFile(filepath.Join(dir, "build.sh")) == nil {
 		return nil
 	}
-	for _, dir := range []string{dir, filepath.Join(dir, "src")} {
-		entries, _ := os.ReadDir(dir) // most projects have no src
+	for folders, seen := []string{""}, 0; len(folders) > 0 && seen < maxSourceEntries; folders = folders[1:] {
+		entries, _ := os.ReadDir(filepath.Join(dir, folders[0])) // a link may lead to a file
+		seen += len(entries)
 		for _, e := range entries {
-			if slices.Contains(compiledExtensions, filepath.Ext(e.Name())) && !strings.HasSuffix(e.Name(), "_test.go") {
-				names = append(names, filepath.Join(dir, e.Name()))
+			switch name := folders[0] + e.Name(); {
+			case strings.HasPrefix(e.Name(), ".") || strings.HasSuffix(name, "_test.go") || slices.Contains(otherFolders, e.Name()):
+			case !e.IsDir() && slices.Contains(compiledExtensions, filepath.Ext(name)):
+				names = append(names, filepath.Join(dir, name))
+			case !e.Type().IsRegular() && strings.Count(name, "/") < maxSourceDepth:
+				folders = append(folders, name+"/")
 			}
 		}
 	}

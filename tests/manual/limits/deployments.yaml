@@ -72,6 +72,14 @@ limits:
     unit: bytes
     scope: namespace on an instance
     beyond: A `dropped` entry replaces the oldest entries.
+  - name: Files and folders that are searched for a source that is newer than its module
+    constant: host/author.maxSourceEntries
+    scope: project
+    beyond: Further folders are not searched.
+  - name: Depth of those folders
+    constant: host/author.maxSourceDepth
+    scope: project
+    beyond: Deeper folders are not searched.
   - name: Lines that a JavaScript or Wasm loader logs
     constant: loaders/capability.maxLogLines
     scope: call
