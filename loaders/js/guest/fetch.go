@@ -24,7 +24,8 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 		defer cancel()
 		resp, err := host.Fetch(ctx, req)
 		return func() (goja.Value, error) {
-			if settled = true; aborted {
+			settled = true
+			if aborted {
 				call.unneeded--
 			}
 			if err != nil {
@@ -39,7 +40,8 @@ func (h webHost) Fetch(req capability.FetchRequest, respond func(capability.Fetc
 		}
 	})
 	return response, func() {
-		if cancel(); !aborted && !settled {
+		cancel()
+		if !aborted && !settled {
 			aborted = true
 			call.unneeded++
 		}
