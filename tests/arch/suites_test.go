@@ -40,6 +40,9 @@ type testRun struct {
 	skips       bool           // with -skip
 }
 
+// guestSuite boots virtual machines, which takes too long for CI. The release workflow runs it.
+const guestSuite = "guest"
+
 // stagesOfCI returns the default stages of .ci/run, without setup.
 func stagesOfCI(t *testing.T) []string {
 	stages := regexp.MustCompile(`set -- setup (.*)`).FindStringSubmatch(servicetest.ReadFile(t, "../../.ci/run"))
@@ -54,10 +57,10 @@ var recorded struct {
 	runs map[string][]testRun
 }
 
-// runsOfCI returns the runs of all stages, by the package's directory.
+// runsOfCI returns the runs of all stages and of guestSuite, by the package's directory.
 func runsOfCI(t *testing.T) map[string][]testRun {
 	prereq.Linux(t)
-	recorded.once.Do(func() { recorded.runs = record(t, "1", stagesOfCI(t)) })
+	recorded.once.Do(func() { recorded.runs = record(t, "1", append(stagesOfCI(t), guestSuite)) })
 	if recorded.runs == nil {
 		t.Fatal("an earlier test could not record the commands of CI")
 	}
@@ -254,7 +257,8 @@ func TestCIRunsEveryPackageOnce(t *testing.T) {
 // go test ./... must skip the heavy packages, and the command that it prints must run them.
 func TestHeavyPackagesNameTheirSuite(t *testing.T) {
 	homes := map[string]string{}
-	for pkg, runs := range record(t, "", slices.DeleteFunc(stagesOfCI(t), func(stage string) bool { return stage == "race" })) {
+	suites := slices.DeleteFunc(append(stagesOfCI(t), guestSuite), func(stage string) bool { return stage == "race" })
+	for pkg, runs := range record(t, "", suites) {
 		homes[pkg] = runs[0].stage
 	}
 	for pkg, p := range listPackages(t, ".") {

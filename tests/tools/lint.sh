@@ -57,7 +57,8 @@ check go vet ./...
 check go vet -C tests/bench ./...
 check go vet -C .ci/image ./...
 if need "shellcheck: install the package shellcheck" command -v shellcheck; then
-  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/packages .ci/preremove .ci/sdks examples/postgres/run
+  check shellcheck --external-sources --check-sourced tests/run .ci/run .ci/licenses .ci/packages .ci/preremove .ci/sdks examples/postgres/run \
+    tests/release/guest/system/*.sh
 fi
 if need "actionlint: install the version in tests/tools/environment.yaml" command -v actionlint; then
   check actionlint .github/workflows/*.yaml

@@ -75,7 +75,7 @@ func TestWorkflowPublishesWhatItHasTested(t *testing.T) {
 	files := ` -dist "$PWD/` + artifact.Path + `"`
 	previous := -1
 	for _, text := range []string{
-		"/govulncheck@v", ".ci/packages " + artifact.Path, "actions/upload-artifact@", "./tests/release/install -run TestRelease" + files, "./tests/run guest" + files,
+		"/govulncheck@v", ".ci/packages " + artifact.Path, "actions/upload-artifact@", "./tests/release/install -run TestRelease" + files, ".ci/run guest" + files,
 	} {
 		index := findStep(t, steps, text)
 		if index < previous {

@@ -1,0 +1,190 @@
+package guest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
+)
+
+const (
+	mebibyte = 1 << 20
+
+	correctModules      = 12
+	namespacesPerTenant = 16 // the maximum of the chart's plan
+	endless             = "0-0"
+	// attackTime is long, because emulated loaders take their memory slowly.
+	attackTime = 15 * time.Second
+)
+
+// testMemory repeats workloads of tests/e2e/memory under a real limit, with the default budgets. Each has its own container.
+func testMemory(t *testing.T) {
+	run(t, "systemctl", "start", "redis-server")
+	loadImage(t)
+	both := []string{moduleFile, scriptFile}
+	workloads := []struct {
+		name string
+		run  func(*testing.T, container)
+	}{
+		{"twelve correct modules", readCorrectModules},
+		{"endless modules", attack(1, moduleFile)},
+		{"endless scripts", attack(1, scriptFile)},
+		{"ten tenants with both", attack(10, both...)},
+	}
+	for _, limit := range []int{512, 2048} {
+		t.Run(fmt.Sprint(limit, "MiB"), func(t *testing.T) {
+			prereq.OptIn(t, limit == 512 || *largeMemory, "-large-memory")
+			for _, w := range workloads {
+				t.Run(w.name, func(t *testing.T) { w.run(t, startWatched(t, limit)) })
+			}
+		})
+	}
+}
+
+// startWatched starts a container in which the kernel must kill nothing. It logs the peaks when the test ends.
+func startWatched(t *testing.T, limit int) container {
+	run(t, "redis-cli", "flushall")
+	// The executable's pages count for the cgroup that reads them first.
+	run(t, "sh", "-c", "sync; echo 1 >/proc/sys/vm/drop_caches")
+	namespaces := ""
+	for i := range correctModules {
+		namespaces += loaderNamespace(fmt.Sprint("module", i), "wasm", moduleFile)
+	}
+	killsBefore := figure("/proc/vmstat", "oom_kill ") // unlike memory.events, it outlives the container
+	c := startContainer(t, limit, namespaces, "--no-healthcheck")
+	cgroup := strings.Replace(strings.TrimSpace(servicetest.ReadFile(t, "/proc/"+c.pid+"/cgroup")), "0::", "/sys/fs/cgroup", 1)
+	expect(t, "memory.max of "+cgroup, figure(cgroup+"/memory.max", ""), int64(limit)*mebibyte)
+
+	var peak, anonymous int64
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for wait.Sleep(t.Context(), 50*time.Millisecond) {
+			peak = max(peak, figure(cgroup+"/memory.peak", ""))
+			anonymous = max(anonymous, figure(cgroup+"/memory.stat", "anon "))
+		}
+	})
+	t.Cleanup(func() {
+		watcher.Wait()
+		t.Logf("of %d MiB, memory.peak is %d MiB with the page cache, and the highest sample of anon is %d MiB",
+			limit, peak/mebibyte, anonymous/mebibyte)
+		expect(t, "processes that the kernel has killed", figure("/proc/vmstat", "oom_kill ")-killsBefore, 0)
+		expect(t, "the service is running", c.isRunning(), true)
+	})
+	return c
+}
+
+// figure returns the number that follows a prefix in a line of a kernel's file, or 0 if the file is gone.
+func figure(path, prefix string) (n int64) {
+	text, _ := os.ReadFile(path)
+	_, rest, _ := strings.Cut("\n"+string(text), "\n"+prefix)
+	_, _ = fmt.Sscan(rest, &n)
+	return n
+}
+
+// cacheSize returns the bytes of the cached values, and their budget.
+func cacheSize(t *testing.T) (used, budget int) {
+	metrics := monitoring.must(t, "GET /metrics", "")
+	return int(servicetest.Sum(t, metrics, "cocache_l2_budget_used_bytes")), int(servicetest.Sum(t, metrics, "cocache_l2_budget_bytes"))
+}
+
+func readLargeValues(t *testing.T, bytes int) {
+	for range bytes / (mebibyte / 4) {
+		operator.must(t, "GET module/keys/"+newKey("large"), "", "Accept-Encoding: identity")
+	}
+}
+
+func fill(t *testing.T) {
+	eventually(t, "the cache is full", func() bool {
+		used, budget := cacheSize(t)
+		readLargeValues(t, budget-used)
+		return used > budget/10*9
+	})
+}
+
+// readCorrectModules has twelve modules hold 48 MiB each for a second. A wait for memory can time out under emulation,
+// so a read that gets 503 is repeated.
+func readCorrectModules(t *testing.T, _ container) {
+	fill(t)
+	var readers sync.WaitGroup
+	for i := range correctModules {
+		readers.Go(func() {
+			for deadline := time.Now().Add(patience); ; {
+				r := operator.send(fmt.Sprintf("GET module%d/keys/%s", i, newKey("48-1000")), "")
+				if r.Status != http.StatusServiceUnavailable || time.Now().After(deadline) {
+					expect(t, fmt.Sprint("the value of module", i), r.Body, "done")
+					return
+				}
+				t.Logf("module%d gets %s", i, r.Body)
+			}
+		})
+	}
+	readers.Wait()
+}
+
+// attack has tenants read endless loaders in all their namespaces, beside a full cache and a quiet tenant.
+func attack(tenants int, files ...string) func(*testing.T, container) {
+	return func(t *testing.T, c container) {
+		const hit = "GET n0/keys/1-0-hit"
+		quiet := createTenant(t, operator, "quiet", moduleFile, scriptFile)
+		greedy := make([]client, tenants)
+		for i := range greedy {
+			greedy[i] = createTenant(t, operator, fmt.Sprint("greedy", i), slices.Repeat(files, namespacesPerTenant/len(files))...)
+		}
+		fill(t)
+		quiet.must(t, hit, "")
+
+		ctx, stop := context.WithTimeout(t.Context(), attackTime)
+		defer stop()
+		var clients sync.WaitGroup
+		var attacks, misses tally
+		for _, tenant := range greedy {
+			for i := range namespacesPerTenant * max(8/tenants, 2) {
+				clients.Go(func() {
+					for c.isRunning() && wait.Sleep(ctx, time.Second) {
+						attacks.add(tenant.send(fmt.Sprintf("GET n%d/keys/%s", i%namespacesPerTenant, newKey(endless)), ""))
+					}
+				})
+			}
+		}
+		for !t.Failed() && wait.Sleep(ctx, time.Second) {
+			expect(t, "the quiet tenant's hit", quiet.send(hit, "").Body, "done")
+			// Whether these meet their timeout depends on the speed of the emulation.
+			misses.add(quiet.send("GET n0/keys/"+newKey("1-0"), ""))
+			misses.add(quiet.send("GET n1/keys/"+newKey("1-0"), ""))
+		}
+		clients.Wait()
+		t.Logf("by status, the greedy tenants got %v, and the quiet tenant's misses %v", attacks.counts, misses.counts)
+		for _, namespace := range []string{"n0", "n1"} {
+			eventually(t, "the quiet tenant loads again", func() bool {
+				return !c.isRunning() || quiet.send("GET "+namespace+"/keys/"+newKey("1-0"), "").Body == "done"
+			})
+		}
+		if attacks.counts[http.StatusServiceUnavailable]+attacks.counts[http.StatusBadGateway] == 0 {
+			t.Error("no endless loader has reached a limit")
+		}
+	}
+}
+
+// tally counts responses by their status.
+type tally struct {
+	mu     sync.Mutex
+	counts map[int]int
+}
+
+func (c *tally) add(r servicetest.Response) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.counts == nil {
+		c.counts = map[int]int{}
+	}
+	c.counts[r.Status]++
+}
