@@ -26,6 +26,9 @@ const (
 	loanStep = 16 << 20
 	// unbackedStep is the unit in which the unbacked part of the ceiling is borrowed, if that is large.
 	unbackedStep = 128 << 20
+	// smallLoad is enough for a worker with a small script. A ceiling that has fallen below the budget does not reduce
+	// a share to less than that.
+	smallLoad = 16 << 20
 	// Unmeasured allows for what processes allocate between two measurements on a busy machine.
 	Unmeasured = 32 << 20
 	// calmTime is how long a loan, and the collector's faster pace, outlast their cause.
@@ -187,7 +190,8 @@ func (r *round) survey() {
 			tenants++
 		}
 	}
-	r.share = r.threshold() / int64(max(tenants, 1))
+	sharers := int64(max(tenants, 1))
+	r.share = max(r.threshold()/sharers, min(r.limit/sharers, smallLoad))
 }
 
 // appoint chooses the largest holder that is growing, because it is probably the closest to its end. One whose request
@@ -362,7 +366,7 @@ func (r *round) end(h *Holder) {
 	r.dropWaiters(func(w *waiter) bool { return w.holder == h })
 }
 
-// warn reports the tenant that holds and asks for the most, unless that was done lately.
+// warn reports the tenant that holds the most, unless that was done lately.
 func (r *round) warn() {
 	if !r.warning.Due() {
 		return
@@ -371,7 +375,9 @@ func (r *round) warn() {
 	var largest string
 	asked := map[*Holder]int64{}
 	for _, w := range r.waiters {
-		asked[w.holder] += w.size.total()
+		if w.size.total() > r.threshold() { // such a request explains a failure, although its holder has little
+			asked[w.holder] = w.size.total()
+		}
 	}
 	for h := range r.holders {
 		if o := h.owner(); o.shared == nil {

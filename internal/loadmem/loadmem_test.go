@@ -217,6 +217,17 @@ func TestATenantWithinItsShareTakesFromTheOneThatHoldsTheMost(t *testing.T) {
 	})
 }
 
+func TestASmallLoadKeepsItsShareOfTheBudgetUnderALowerCeiling(t *testing.T) {
+	onStage(t, 0, 0, func(s *stage) {
+		s.SetLimit(2 * testCeiling * mebibyte)
+		for i := range 15 {
+			s.instance(fmt.Sprint(i), 1)
+		}
+		s.instance("greedy", 140)
+		s.expect(s.ask(s.instance("quiet", 0), 12), nil) // an equal part of the threshold is 9 MiB
+	})
+}
+
 func TestASmallRequestWithinTheShareDoesNotWaitForTheLeader(t *testing.T) {
 	onStage(t, 0, 0, func(s *stage) {
 		s.expect(s.ask(s.instance("greedy", 160), 20), nil)

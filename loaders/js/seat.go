@@ -2,6 +2,7 @@ package js
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 
@@ -189,12 +190,11 @@ func (s *Supervisor) share(ctx context.Context, st *seat) error {
 	if s.seatInRunningWorker(st, c) {
 		return nil
 	}
-	select {
-	case s.growing <- struct{}{}:
-		defer func() { <-s.growing }()
-	case <-ctx.Done():
+	unlock, err := s.growing.Lock(ctx, fmt.Sprint(c))
+	if err != nil {
 		return ctx.Err()
 	}
+	defer unlock()
 	if s.seatInRunningWorker(st, c) { // which the previous holder has started
 		return nil
 	}

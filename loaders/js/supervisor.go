@@ -34,7 +34,7 @@ type Supervisor struct {
 	command []string
 	memory  *budget.Budget
 	starts  chan struct{} // one element per start in progress
-	growing chan struct{} // a lock, held while a shared worker starts
+	growing wait.KeyLocks // by class; held while a shared worker starts, which may wait for memory
 	spares  chan *worker.Process
 	clock   atomic.Int64 // orders the uses of workers
 	conduct conduct
@@ -68,7 +68,7 @@ func NewSupervisor(command []string, memory int64) *Supervisor {
 // newSupervisor returns a supervisor without spares and a memory budget, which needs no Close.
 func newSupervisor() *Supervisor {
 	return &Supervisor{
-		starts: make(chan struct{}, 2*max(2, runtime.GOMAXPROCS(0))), growing: make(chan struct{}, 1), spares: make(chan *worker.Process),
+		starts: make(chan struct{}, 2*max(2, runtime.GOMAXPROCS(0))), spares: make(chan *worker.Process),
 		availableThreads: availableThreads, admitting: make(chan struct{}, 1),
 	}
 }

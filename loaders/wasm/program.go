@@ -172,7 +172,7 @@ func newDialect(c *call, s *slot) (dialect, context.Context) {
 	switch c.spec.ABI {
 	case Extism:
 		plugin := newPlugin(c.spec)
-		plugin.OnGrow(s.growHeap)
+		plugin.OnGrow(s.growBlocks)
 		return plugin, plugin.Begin(c)
 	case WASI:
 		return &command{}, c

@@ -97,11 +97,20 @@ func (s *slot) closeIfIdle() bool {
 
 // grow reserves memory for the lifetime of the instance. It fails only if the
 // current call ends while it waits.
-func (s *slot) grow(size loadmem.Size) error {
+func (s *slot) grow(size loadmem.Size) error { return s.growBy(size.Mapped+size.Heap, size) }
+
+// growBlocks reserves memory for an Extism plug-in's blocks. It can discard those so fast that they cause twice the
+// usual garbage.
+func (s *slot) growBlocks(bytes int64) error {
+	return s.growBy(bytes, loadmem.Size{Heap: bytes + bytes/2})
+}
+
+// growBy takes bytes of the pool's budget, and size of the memory of all loaders.
+func (s *slot) growBy(bytes int64, size loadmem.Size) error {
 	p := s.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := s.charge(s.call, &s.instanceBytes, size.Mapped+size.Heap); err != nil {
+	if err := s.charge(s.call, &s.instanceBytes, bytes); err != nil {
 		return err
 	}
 	if err := s.hold(s.call, size); err != nil {

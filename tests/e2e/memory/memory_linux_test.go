@@ -142,7 +142,9 @@ func (s *service) attack(t *testing.T, w workload) {
 	readQuietly()
 	greedy := make([]tenant, w.tenants)
 	for i := range greedy {
-		greedy[i] = s.tenant(t, fmt.Sprint(w.code, i), s.files(w.code))
+		name := fmt.Sprint(w.code, i)
+		greedy[i] = s.tenant(t, name, s.files(w.code))
+		defer s.deleteTenant(t, name) // so that the next workload has the tenants that it names
 	}
 	s.fill(t)
 	before := s.memory()
@@ -231,7 +233,7 @@ func (s *service) testLargeLoaders(t *testing.T) {
 // testLargeCode deploys one large module after another, until the tenant has its share.
 func (s *service) testLargeCode(t *testing.T) {
 	greedy := s.tenant(t, "code", s.files("modules"))
-	defer s.Must(t, "DELETE /admin/v1/tenants/code", "")
+	defer s.deleteTenant(t, "code")
 	s.fill(t)
 	greedy.code = slices.Repeat([]string{s.largeFile}, namespacesPerTenant)
 	for i := range namespacesPerTenant {

@@ -225,6 +225,12 @@ func (s *service) tenant(t *testing.T, name string, files []string) tenant {
 	return created
 }
 
+func (s *service) deleteTenant(t *testing.T, name string) {
+	t.Helper()
+	s.Must(t, "DELETE /admin/v1/tenants/"+name, "")
+	delete(s.tenants, name)
+}
+
 // deploy uploads a namespace's code again.
 func (tn tenant) deploy(t *testing.T, namespace int, query string) servicetest.Response {
 	contentType := "Content-Type: text/javascript"

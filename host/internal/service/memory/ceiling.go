@@ -43,7 +43,7 @@ func (l *Local) ceiling(s *Settings, localBytes int64) loadmem.Ceiling {
 	lendable := values/8*7 - fromValues
 	if l.excess > 0 {
 		// The ceiling first gives what it has beyond the budget. A loan makes up for the rest, if it can.
-		loan := max(bytes-backed, lendable)
+		loan := max(bytes-backed, lendable-loadmem.Unmeasured/2)
 		backed = max(backed-l.excess, backed/4)
 		bytes = max(backed, min(bytes, loadmem.CeilingFor(budget), backed+loan))
 	}

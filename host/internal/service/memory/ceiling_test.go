@@ -40,9 +40,9 @@ func TestTheServicesOwnMemoryIsBorrowedBeforeItLowersTheCeiling(t *testing.T) {
 		ceiling, unbacked       int64
 	}{
 		"as assumed":           {container: 512, own: 40, ceiling: 213, unbacked: 42},
-		"a loan covers it":     {container: 512, own: 104, ceiling: 213, unbacked: 106},
-		"no loan covers it":    {container: 512, own: 136, ceiling: 186, unbacked: 112},
-		"more than there is":   {container: 512, own: 500, ceiling: 154, unbacked: 112},
+		"a loan covers it":     {container: 512, own: 88, ceiling: 213, unbacked: 90},
+		"no loan covers it":    {container: 512, own: 136, ceiling: 170, unbacked: 96},
+		"more than there is":   {container: 512, own: 500, ceiling: 138, unbacked: 96},
 		"a large container":    {container: 2048, own: 440, ceiling: 853, unbacked: 417},
 		"room above a setting": {container: 2048, loaders: 100, own: 80, ceiling: 155},
 	} {
