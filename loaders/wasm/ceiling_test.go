@@ -68,7 +68,7 @@ func TestAResponseCountsTowardTheCeiling(t *testing.T) {
 func TestATimeoutWhileAResponseWaitsForMemoryIsNotTheOrigins(t *testing.T) {
 	capabilities, key := fetchLarge(t)
 	b := withCeiling(t, 32<<20)
-	l := mustOpen(t, Spec{Module: guestC(t), Timeout: 3 * time.Second, Budget: b, Capabilities: capabilities})
+	l := mustOpen(t, Spec{Module: guestC(t), Timeout: 8 * time.Second, Budget: b, Capabilities: capabilities})
 	other, err := budget.Of(b).Claim(t.Context(), loadmem.Options{}, loadmem.Size{Mapped: 30 << 20}) // which cannot be ended
 	if err != nil {
 		t.Fatal(err)

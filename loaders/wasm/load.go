@@ -132,7 +132,7 @@ func (l *single) attempt(ctx context.Context, slot *slot, kind abi.Kind, reqs []
 	reported := reportedFailures(out)
 	full = c.memory.refused && (err != nil || len(reported) > 0) && c.Err() == nil
 	if err != nil && errors.Is(c.Err(), context.DeadlineExceeded) {
-		slot.failIfDelayed()
+		slot.failIfDelayed(l.spec.Timeout)
 	}
 	// Whatever went wrong may have left the guest's memory half changed or full.
 	switch {

@@ -187,7 +187,7 @@ func (p *pool) release(s *slot) {
 		p.typical += (used - p.typical) / 8
 	}
 	s.call, s.callBytes = nil, 0
-	s.cancel, s.isDelayed = nil, false
+	s.cancel, s.waitedBefore = nil, nil
 	if s.inst != nil && s.holder.Err() != nil {
 		s.discard(causeCeiling)
 	}

@@ -38,7 +38,7 @@ type slot struct {
 	held          loadmem.Size       // by holder, for the instance
 	buffers       int64              // held by holder, for the call
 	cancel        context.CancelFunc // ends the call; may be nil
-	isDelayed     bool               // a response has waited for holder, while the call's time went on
+	waitedBefore  *time.Duration     // by holder, when a response of the call first waited; nil if none has
 }
 
 var _ hostcall.Resources = (*slot)(nil)
@@ -174,8 +174,8 @@ func (s *slot) hold(ctx context.Context, size loadmem.Size) error {
 	if s.holder.TryGrow(size) {
 		return nil
 	}
-	if _, isGuest := ctx.(guestContext); !isGuest {
-		s.isDelayed = true
+	if _, isGuest := ctx.(guestContext); !isGuest && s.waitedBefore == nil {
+		s.waitedBefore = new(s.holder.Waited()) // the call's time goes on meanwhile
 	}
 	return s.pool.waitForMemory(ctx, func(ctx context.Context) error {
 		s.pool.mu.Unlock()
@@ -184,11 +184,11 @@ func (s *slot) hold(ctx context.Context, size loadmem.Size) error {
 	})
 }
 
-// failIfDelayed blames the ceiling for a call's timeout, if one of its responses has waited for memory.
-func (s *slot) failIfDelayed() {
+// failIfDelayed blames the ceiling for a call's timeout, if its responses have waited for memory for a quarter of it.
+func (s *slot) failIfDelayed(timeout time.Duration) {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	if s.isDelayed {
+	if s.waitedBefore != nil && s.holder.Waited()-*s.waitedBefore >= timeout/4 {
 		s.holder.Fail()
 	}
 }
