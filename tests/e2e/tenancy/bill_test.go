@@ -120,7 +120,7 @@ func (c *customer) visit(status int, request string, headers ...string) string {
 func (c *customer) command(words ...any) int {
 	c.Helper()
 	client := redis.NewClient(&redis.Options{Addr: c.in.Process().RESP, Password: c.token, Protocol: 2, ReadTimeout: -1, MaxRetries: -1})
-	defer client.Close()
+	defer func() { _ = client.Close() }()
 	reply, err := client.Do(c.Context(), words...).Result()
 	if err != nil && err != redis.Nil {
 		c.Fatalf("%v: %v", words, err)
@@ -153,7 +153,7 @@ func (c *customer) readSocket() int {
 	if err != nil {
 		c.Fatal(err)
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	_, _ = fmt.Fprintf(conn, "GET /socket HTTP/1.1\r\nHost: %s.example.com\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n", c.name)
 	in := bufio.NewReader(conn)
 	if resp, err := http.ReadResponse(in, nil); err != nil || resp.StatusCode != http.StatusSwitchingProtocols { //nolint:bodyclose // it has none

@@ -57,7 +57,7 @@ func TestRefusals(t *testing.T) {
 
 	t.Run("a suspended store does not lack redis-compat", func(t *testing.T) {
 		client := redis.NewClient(&redis.Options{Addr: in.Process().RESP, Password: suspended, ReadTimeout: -1, MaxRetries: -1, PoolSize: 1})
-		defer client.Close()
+		defer func() { _ = client.Close() }()
 		if err := client.Ping(t.Context()).Err(); err != nil {
 			t.Fatal(err)
 		}
