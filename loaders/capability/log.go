@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/internal/caller"
@@ -31,7 +32,9 @@ type Log struct {
 	lines int       // guarded by mu; since began
 	began time.Time // guarded by mu
 
-	failures sync.Map // the lines of Failure, of which there are about maxLogLines at most
+	// failures has the lines of Failure, of which there are about maxLogLines at most. It is nil before the first.
+	// The pointer keeps Log comparable.
+	failures atomic.Pointer[sync.Map]
 }
 
 // NewLog makes the log of one call, with every 0, or that of a guest that runs on
@@ -64,7 +67,8 @@ func (l *Log) Failure(ctx context.Context, operation string, err error) {
 		cause = e.Message // Error would add "loader failed", although the loader may go on
 	}
 	text := loader.Clean(operation + " failed: " + cause)
-	if _, isRepeated := l.failures.LoadOrStore(text, nil); !isRepeated {
+	l.failures.CompareAndSwap(nil, new(sync.Map))
+	if _, isRepeated := l.failures.Load().LoadOrStore(text, nil); !isRepeated {
 		l.Line(ctx, slog.LevelWarn, text)
 	}
 }
