@@ -34,7 +34,11 @@ func (h *house) try(t *testing.T, send func(h *house, as, text string) string, a
 	if seen := h.noticed(); len(seen) > 0 {
 		t.Errorf("Redis was asked about the bank: %s", seen)
 	}
-	if after := h.belongings(); after != before {
+	after := h.belongings()
+	if strings.Contains(a.as+a.text, "bank.former") { // the bank is told that its own expired token is in use
+		before, after = unauthorizedCount.ReplaceAllString(before, ""), unauthorizedCount.ReplaceAllString(after, "")
+	}
+	if after != before {
 		t.Errorf("the bank had\n%s\nand has\n%s", before, after)
 	}
 	if h.serveBank(t); t.Failed() {

@@ -84,6 +84,8 @@ func (h *house) belongings() string {
 // missCounts follow the loads by some seconds, so they change without a request.
 var missCounts = regexp.MustCompile(`"misses":\{[^}]*}`)
 
+var unauthorizedCount = regexp.MustCompile(`,"clientErrors":\{"unauthorized":\d+}`)
+
 // aboutBank is true of the bank's keys and channels in Redis.
 func aboutBank(name string) bool {
 	for _, b := range bank {
