@@ -104,7 +104,9 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		}
 		h := l.host(a, a.bodies, log)
 		l.chooseState(ctx, h, &c)
+		held := l.failures.hold(h)
 		err := op(limited, a.member.instance, h, c)
+		l.failures.end(ctx, err, held, log)
 		a.task.End()
 		stopWatching()
 		running, stuck := errors.AsType[*stillRunningError](err)

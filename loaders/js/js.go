@@ -278,6 +278,7 @@ type single struct {
 	tally     tally.Tally
 	isHandler bool // the script has a fetch handler; set by Open
 	reruns    reruns
+	failures  failureStreak
 	state     atomic.Pointer[generation] // of pooled state
 	// expectsStandInHost reports that the handler was written for release 0.5.0, whose request it gets; set by Open.
 	expectsStandInHost bool
