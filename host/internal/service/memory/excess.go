@@ -29,7 +29,7 @@ func (l *Local) WatchExcess(ctx context.Context) {
 		case <-nextCollection():
 		}
 		own = ownHeap(own, liveHeap()-l.loaderMemory.HeapBytes(), cachedBefore, l.Budget.Used())
-		l.setOwnBytes(own + own*otherGCPercent/100 + runtimeOverhead())
+		l.setOwnBytes(2*own + runtimeOverhead()) // with the garbage that it can have when loaders begin to grow
 	}
 }
 
