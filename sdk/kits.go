@@ -5,7 +5,7 @@ package sdk
 import "embed"
 
 // Version is that of all SDKs. The main file of each has it in a comment, as "cocache SDK 1.2.3".
-const Version = "0.8.0"
+const Version = "0.9.0"
 
 // Kits are the files that an author copies beside a loader, each under its place
 // in this folder.

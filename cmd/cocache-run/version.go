@@ -24,7 +24,7 @@ type build struct {
 
 // releaseVersion is the version of this source tree. It does not depend on Git tags, so every kind of
 // build reports it. tests/release/install checks that the npm packages, the chart and the OpenAPI documents agree.
-const releaseVersion = "0.8.0"
+const releaseVersion = "0.9.0"
 
 func buildVersion() build {
 	b := build{Version: releaseVersion, Commit: "unknown", Go: runtime.Version(), Dependencies: map[string]string{}}

@@ -39,7 +39,7 @@ func document(routes map[place]methods) object {
 	}
 	return object{
 		"openapi": "3.1.0",
-		"info":    object{"title": "cocache admin API", "version": "0.8.0"},
+		"info":    object{"title": "cocache admin API", "version": "0.9.0"},
 		"paths":   paths,
 		"components": object{"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer"}},
 			"schemas": object{"Problem": schema(reflect.TypeFor[problem.Body]())}},

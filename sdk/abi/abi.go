@@ -76,8 +76,8 @@ const (
 	// StatusNoStore: a value that must not be stored.
 	StatusNoStore Status = 4
 	// StatusResponse: the body is an HTTP response, as `STATUS\n`, lines of `name: value\n`, `\n`
-	// and the response's body. It is a status rather than a TLV, so that an older host fails the
-	// load instead of caching an error page as a value.
+	// and the response's body. It is a status rather than a TLV, so that a host that does not know it
+	// fails the load instead of caching an error page as a value.
 	StatusResponse Status = 16
 	// StatusResponseNoStore: a response that must not be stored.
 	StatusResponseNoStore Status = 17
@@ -105,7 +105,7 @@ const (
 	// MaxEntryTags counts distinct tags.
 	MaxEntryTags = 4096
 	MaxTagBytes  = 256
-	// MaxTags is the number of tags that every release accepts.
+	// MaxTags is not enforced. The limit is MaxEntryTags.
 	MaxTags = 64
 )
 

@@ -59,15 +59,15 @@ func Functions() []Function {
 		{"fetch", "Starts the HTTP request `METHOD URL\\n`, lines of `name: value\\n`, `\\n`, body, and returns a handle without waiting.", []Param{{"request", Bytes}}, Length},
 		{"fetch_with", "Like fetch, with lines of `name: value\\n` as options: timeout-ms (0 for none), " +
 			"redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. " +
-			"An unknown option is refused. Needs cocache 0.6.0.", []Param{{"request", Bytes}, {"options", Bytes}}, Length},
+			"An unknown option is refused.", []Param{{"request", Bytes}, {"options", Bytes}}, Length},
 		{"get", "Reads a key of another namespace and returns a handle.", []Param{{"ns", Bytes}, {"key", Bytes}}, Length},
 		{"query", "Runs a SQL query with a sequence of values as parameters, and returns a handle. Reading it gives an array of column names and an array per row, or one error value.",
 			[]Param{{"database", Bytes}, {"sql", Bytes}, {"params", Bytes}}, Length},
 		{"info", "Waits for a fetch: `STATUS URL\\n`, lines of `name: value\\n`. For a get, the lines are ttl and version.", []Param{handle, room}, Length},
-		{"trailers", "Waits for a fetch, and returns its trailers as lines of `name: value\\n`. Needs cocache 0.6.0.",
+		{"trailers", "Waits for a fetch, and returns its trailers as lines of `name: value\\n`.",
 			[]Param{handle, room}, Length},
 		{"details", "Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) " +
-			"as `name: value\\n`. Skip other names. Needs cocache 0.6.0.", []Param{handle, room}, Length},
+			"as `name: value\\n`. Skip other names.", []Param{handle, room}, Length},
 		{"read", "Reads the next bytes of a body or value and returns their count, or 0 at the end.", []Param{handle, room}, Length},
 		{"close", "Closes a handle. All handles are closed when the call ends.", []Param{handle}, Length},
 	}

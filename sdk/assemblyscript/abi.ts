@@ -93,7 +93,7 @@ export declare function hostTraceparent(buf: usize, bufSize: u32): i32;
 /** Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting. */
 @external("cocache", "fetch")
 export declare function hostFetch(request: usize, requestSize: u32): i32;
-/** Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. Needs cocache 0.6.0. */
+/** Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. */
 @external("cocache", "fetch_with")
 export declare function hostFetchWith(request: usize, requestSize: u32, options: usize, optionsSize: u32): i32;
 /** Reads a key of another namespace and returns a handle. */
@@ -105,10 +105,10 @@ export declare function hostQuery(database: usize, databaseSize: u32, sql: usize
 /** Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 @external("cocache", "info")
 export declare function hostInfo(handle: i32, buf: usize, bufSize: u32): i32;
-/** Waits for a fetch, and returns its trailers as lines of `name: value\n`. Needs cocache 0.6.0. */
+/** Waits for a fetch, and returns its trailers as lines of `name: value\n`. */
 @external("cocache", "trailers")
 export declare function hostTrailers(handle: i32, buf: usize, bufSize: u32): i32;
-/** Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. Needs cocache 0.6.0. */
+/** Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. */
 @external("cocache", "details")
 export declare function hostDetails(handle: i32, buf: usize, bufSize: u32): i32;
 /** Reads the next bytes of a body or value and returns their count, or 0 at the end. */

@@ -102,7 +102,7 @@ export function startFetch(url: string, init: Init = new Init()): Pending {
   return new Pending(hostFetch(request.dataStart, request.byteLength));
 }
 
-/** Init with further options. A module that uses them needs cocache 0.6.0. */
+/** Init with further options. */
 export class FetchOptions extends Init {
   /** Unless it is 0, the request fails with ERR_DEADLINE after this many milliseconds, and the load continues. */
   timeout: u32 = 0;

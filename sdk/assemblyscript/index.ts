@@ -1,4 +1,4 @@
-// cocache SDK 0.8.0
+// cocache SDK 0.9.0
 //
 // What the author of a loader uses. host.ts is what a loader may ask of its
 // host, exports.ts what the host calls, abi.ts what both sides agree on.

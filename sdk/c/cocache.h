@@ -1,5 +1,5 @@
 /*
- * cocache SDK 0.8.0: a Wasm loader in one C or C++ function, ABI version 1.
+ * cocache SDK 0.9.0: a Wasm loader in one C or C++ function, ABI version 1.
  *
  * Include it in one source file and define cocache_handle. It needs no C library, and
  * also works with wasi-libc.
@@ -128,7 +128,7 @@ int32_t cocache_traceparent(void *buf, uint32_t buf_size);
 /* Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting. */
 COCACHE_IMPORT(fetch)
 int32_t cocache_fetch(const void *request, uint32_t request_size);
-/* Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. Needs cocache 0.6.0. */
+/* Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. */
 COCACHE_IMPORT(fetch_with)
 int32_t cocache_fetch_with(const void *request, uint32_t request_size, const void *options, uint32_t options_size);
 /* Reads a key of another namespace and returns a handle. */
@@ -140,10 +140,10 @@ int32_t cocache_query(const void *database, uint32_t database_size, const void *
 /* Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version. */
 COCACHE_IMPORT(info)
 int32_t cocache_info(int32_t handle, void *buf, uint32_t buf_size);
-/* Waits for a fetch, and returns its trailers as lines of `name: value\n`. Needs cocache 0.6.0. */
+/* Waits for a fetch, and returns its trailers as lines of `name: value\n`. */
 COCACHE_IMPORT(trailers)
 int32_t cocache_trailers(int32_t handle, void *buf, uint32_t buf_size);
-/* Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. Needs cocache 0.6.0. */
+/* Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. */
 COCACHE_IMPORT(details)
 int32_t cocache_details(int32_t handle, void *buf, uint32_t buf_size);
 /* Reads the next bytes of a body or value and returns their count, or 0 at the end. */
@@ -429,7 +429,7 @@ static inline int32_t cocache_status(int32_t handle) {
   return status;
 }
 
-/* cocache_start_fetch is cocache_fetch with options, and needs cocache 0.6.0. After timeout_ms, unless
+/* cocache_start_fetch is cocache_fetch with options. After timeout_ms, unless
  * that is 0, the request fails with COCACHE_ERR_DEADLINE and the load continues. redirect is "follow",
  * "manual" or "error". It traps if memory is exhausted. */
 static inline int32_t cocache_start_fetch(const void *request, uint32_t size, uint32_t timeout_ms, const char *redirect) {

@@ -1,4 +1,4 @@
-// cocache SDK 0.8.0: the types for JavaScript loaders. Only editors and tsc read this file.
+// cocache SDK 0.9.0: the types for JavaScript loaders. Only editors and tsc read this file.
 
 /** A JSON value. A bigint is encoded with all its digits. */
 export type Json = null | boolean | number | bigint | string | Json[] | { [name: string]: Json }

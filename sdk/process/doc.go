@@ -24,4 +24,4 @@
 //
 // The program sees none of the host's environment, and has the network and the
 // files that the operating system gives it.
-package process // cocache SDK 0.8.0
+package process // cocache SDK 0.9.0

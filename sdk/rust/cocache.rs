@@ -1,4 +1,4 @@
-//! cocache SDK 0.8.0: a Wasm loader in one Rust function, ABI version 1.
+//! cocache SDK 0.9.0: a Wasm loader in one Rust function, ABI version 1.
 //!
 //! Depend on the crate, or copy this file beside your source and say `mod cocache;`.
 //! Then give your function to `cocache::handle!`.
@@ -318,7 +318,7 @@ mod host {
         pub fn traceparent(buf: *mut u8, buf_size: usize) -> i32;
         /// Starts the HTTP request `METHOD URL\n`, lines of `name: value\n`, `\n`, body, and returns a handle without waiting.
         pub fn fetch(request: *const u8, request_size: usize) -> i32;
-        /// Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. Needs cocache 0.6.0.
+        /// Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused.
         pub fn fetch_with(request: *const u8, request_size: usize, options: *const u8, options_size: usize) -> i32;
         /// Reads a key of another namespace and returns a handle.
         pub fn get(ns: *const u8, ns_size: usize, key: *const u8, key_size: usize) -> i32;
@@ -326,9 +326,9 @@ mod host {
         pub fn query(database: *const u8, database_size: usize, sql: *const u8, sql_size: usize, params: *const u8, params_size: usize) -> i32;
         /// Waits for a fetch: `STATUS URL\n`, lines of `name: value\n`. For a get, the lines are ttl and version.
         pub fn info(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
-        /// Waits for a fetch, and returns its trailers as lines of `name: value\n`. Needs cocache 0.6.0.
+        /// Waits for a fetch, and returns its trailers as lines of `name: value\n`.
         pub fn trailers(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
-        /// Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. Needs cocache 0.6.0.
+        /// Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names.
         pub fn details(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
         /// Reads the next bytes of a body or value and returns their count, or 0 at the end.
         pub fn read(handle: i32, buf: *mut u8, buf_size: usize) -> i32;
@@ -501,7 +501,7 @@ pub enum Redirect {
     Error,
 }
 
-/// The options of one request. A module that uses them needs cocache 0.6.0.
+/// The options of one request.
 #[derive(Debug, Default, Clone)]
 pub struct FetchOptions {
     timeout_ms: u32,
@@ -573,8 +573,7 @@ impl Pending {
         })
     }
 
-    /// Waits for the response, and returns its trailers. Call it before `response`. A module that uses it
-    /// needs cocache 0.6.0.
+    /// Waits for the response, and returns its trailers. Call it before `response`.
     pub fn trailers(&self) -> std::result::Result<Vec<(String, String)>, HostError> {
         Ok(fields(text(|buf, size| unsafe { host::trailers(self.0, buf, size) })?.lines()))
     }

@@ -7,4 +7,4 @@
 // goroutine ends the instance.
 //
 // Variables live as long as the instance, of which there may be several.
-package wasm // cocache SDK 0.8.0
+package wasm // cocache SDK 0.9.0

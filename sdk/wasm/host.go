@@ -97,7 +97,7 @@ type Request struct {
 // bytes are not wanted; the end of the call closes it too.
 type Pending struct {
 	handle int32
-	// details is nil without options, so that such a module imports nothing that older releases lack.
+	// details is nil without options, so that such a module imports only the functions that it calls.
 	details interface {
 		add(*Pending, *Response) error
 	}
@@ -220,7 +220,7 @@ func (p *Pending) Read(b []byte) (int, error) {
 }
 
 // Fd returns a nonblocking WASI descriptor without data, which reaches its end once Response would not wait.
-// Response stops all goroutines while it waits, so package nethttp reads this first. It needs cocache 0.6.0.
+// Response stops all goroutines while it waits, so package nethttp reads this first.
 func (p *Pending) Fd() uintptr { return uintptr(p.handle) }
 
 // Close releases the handle and cancels a request that is still running.

@@ -46,7 +46,7 @@ func hostTraceparent(buf unsafe.Pointer, bufSize uint32) int32
 //go:wasmimport cocache fetch
 func hostFetch(request unsafe.Pointer, requestSize uint32) int32
 
-// Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused. Needs cocache 0.6.0.
+// Like fetch, with lines of `name: value\n` as options: timeout-ms (0 for none), redirect (follow, manual or error), and a via for each earlier URL if the module follows a redirect itself. An unknown option is refused.
 //
 //go:wasmimport cocache fetch_with
 func hostFetchWith(request unsafe.Pointer, requestSize uint32, options unsafe.Pointer, optionsSize uint32) int32
@@ -66,12 +66,12 @@ func hostQuery(database unsafe.Pointer, databaseSize uint32, sql unsafe.Pointer,
 //go:wasmimport cocache info
 func hostInfo(handle int32, buf unsafe.Pointer, bufSize uint32) int32
 
-// Waits for a fetch, and returns its trailers as lines of `name: value\n`. Needs cocache 0.6.0.
+// Waits for a fetch, and returns its trailers as lines of `name: value\n`.
 //
 //go:wasmimport cocache trailers
 func hostTrailers(handle int32, buf unsafe.Pointer, bufSize uint32) int32
 
-// Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names. Needs cocache 0.6.0.
+// Waits for a fetch, and returns the lines status-text, proto and uncompressed (true or false) as `name: value\n`. Skip other names.
 //
 //go:wasmimport cocache details
 func hostDetails(handle int32, buf unsafe.Pointer, bufSize uint32) int32

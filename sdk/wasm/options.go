@@ -30,7 +30,7 @@ type FetchOptions struct {
 	Via []string
 }
 
-// FetchWith is Fetch with options, and also returns trailers. A module that uses it needs cocache 0.6.0.
+// FetchWith is Fetch with options, and also returns trailers.
 func FetchWith(r Request, o FetchOptions) (*Response, error) {
 	p, err := StartFetchWith(r, o)
 	if err != nil {

@@ -6,7 +6,7 @@ document:
   openapi: 3.1.0
   info:
     title: cocache
-    version: "0.8.0"
+    version: "0.9.0"
     summary: Namespaces of cached and stored values
     description: |
       A key is one percent-encoded path segment; write a slash as `%2F`. For the empty key, `.` and `..`, use `keys-b64`, which takes any key as

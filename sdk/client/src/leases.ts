@@ -17,7 +17,7 @@ export interface Grant {
   reason?: string
 }
 
-/** Every release accepts this many tags in a header. More go in the body, because servers and proxies limit headers. */
+/** This many tags go in a header. More go in the body, because servers and proxies limit headers. */
 const MAX_HEADER_TAGS = 64
 
 export class Leases {

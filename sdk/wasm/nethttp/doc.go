@@ -4,7 +4,6 @@
 //	import _ "github.com/cocache/cocache/sdk/wasm/nethttp"
 //
 // A client that has a Transport of its own, or a clone of the default one, needs a [Transport] of this package instead.
-// A module that imports the package needs cocache 0.6.0.
 //
 // The host sends the requests, so its allow list, limits, TLS settings and secret placeholders apply.
 // Redirects, cookie jars, timeouts, contexts and response trailers work as in a native program. A secret does not

@@ -14,7 +14,7 @@ import (
 
 const (
 	module  = "github.com/cocache/cocache"
-	version = "0.8.0"
+	version = "0.9.0"
 )
 
 func TestFromGit(t *testing.T) {

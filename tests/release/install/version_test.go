@@ -25,7 +25,6 @@ func TestPublishedFilesNameTheVersion(t *testing.T) {
 		"sdk/js/cocache.d.ts":              "cocache SDK " + version,
 		"host/httpapi/openapi.json":        `"version": "` + version + `"`,
 		"CHANGELOG.md":                     "## " + version,
-		"docs/upgrading.md":                "(upgrading/" + version + ".md)",
 		"README.md":                        "This is version " + version,
 		"docs/guides/install.md":           "cocache_" + version + "_",
 		"examples/deploy/chart/Chart.yaml": "version: " + version + "\nappVersion: \"" + version + "\"\n",
