@@ -27,7 +27,6 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/guest"
-	"github.com/cocache/cocache/loaders/js/internal/compat"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
@@ -187,12 +186,8 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	return l, nil
 }
 
-// expectsStandInHost reports whether a fetch handler gets the request of release 0.5.0, because it has the setting
-// or names that request's host. Only the latter can be a mistake, so it logs a warning.
+// expectsStandInHost reports whether a fetch handler gets the stand-in's request, because it names that host.
 func (s *Spec) expectsStandInHost(exports guest.Exports) bool {
-	if compat.IsSet(s.Capabilities.Settings) {
-		return true
-	}
 	namesHost := exports.NamesStandInHost
 	for _, setting := range s.Capabilities.Settings {
 		namesHost = namesHost || strings.Contains(setting, caller.StandInHost)
@@ -209,9 +204,6 @@ func (s *Spec) complete() error {
 		return errors.New("negative limit: Timeout, MaxOutput, MaxInstances and MaxMemory must be 0 or more")
 	}
 	if err := s.completeIsolation(); err != nil {
-		return err
-	}
-	if err := compat.Check(s.Capabilities.Settings); err != nil {
 		return err
 	}
 	if s.State != "" && s.State != Fresh && s.State != Pooled {

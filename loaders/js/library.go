@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/loaders/js/guest"
-	"github.com/cocache/cocache/loaders/js/internal/compat"
 )
 
 // Library remembers what scripts export, for loaders that are opened together: of those that
@@ -25,7 +24,6 @@ type identity struct {
 	isolation Isolation
 	timeout   time.Duration
 	memory    int64
-	isCompat  bool
 }
 
 // exports asks inspect if nobody has before; so it does without a library. The result of a
@@ -35,7 +33,7 @@ func (l *Library) exports(s *Spec, inspect func() (_ guest.Exports, fetched bool
 		exports, _, err := inspect()
 		return exports, err
 	}
-	of := identity{sha256.Sum256(s.Source), path.Ext(s.Name), s.KeyFunction, s.Isolation, s.Timeout, s.MaxMemory, compat.IsSet(s.Capabilities.Settings)}
+	of := identity{sha256.Sum256(s.Source), path.Ext(s.Name), s.KeyFunction, s.Isolation, s.Timeout, s.MaxMemory}
 	if known, ok := l.known.Load(of); ok {
 		return known.(guest.Exports), nil
 	}

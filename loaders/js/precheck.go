@@ -9,7 +9,6 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/guest"
-	"github.com/cocache/cocache/loaders/js/internal/compat"
 	"github.com/cocache/cocache/loaders/js/worker"
 )
 
@@ -23,7 +22,7 @@ const (
 )
 
 // checker is a worker that validates scripts one after another, each in a fresh runtime. It
-// receives only source code and compat.Setting: no other settings, secrets, keys or capabilities. It never serves a load.
+// receives only source code: no settings, secrets, keys or capabilities. It never serves a load.
 type checker struct {
 	*worker.Process
 	maxMemory int64
@@ -44,11 +43,7 @@ func (s *Supervisor) precheck(ctx context.Context, spec *Spec, warn func(unconfi
 	defer cancel()
 	var exports guest.Exports
 	var host denyingHost
-	checked := &worker.Spec{Name: spec.Name, Source: spec.Source, MaxMemory: spec.MaxMemory}
-	if compat.IsSet(spec.Capabilities.Settings) {
-		checked.Script.Settings = map[string]string{compat.Setting: compat.Release05}
-	}
-	err := c.Load(ctx, checked)
+	err := c.Load(ctx, &worker.Spec{Name: spec.Name, Source: spec.Source, MaxMemory: spec.MaxMemory})
 	if err == nil {
 		exports, err = c.Inspect(ctx, &host, guest.Call{Derive: spec.KeyFunction})
 	}

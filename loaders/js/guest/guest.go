@@ -22,7 +22,6 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/js/encode"
-	"github.com/cocache/cocache/loaders/js/internal/compat"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -235,9 +234,6 @@ func (r *run) furnish() {
 	r.realm = web.NewRealm(r.rt, r.script.Program.platform, r.vs, r.global, webHost{r})
 	r.context = r.rt.NewDynamicObject(&scriptContext{run: r})
 }
-
-// ActsAsRelease05 reports whether the script gets the globals and the dates of that release.
-func (h webHost) ActsAsRelease05() bool { return compat.IsSet(h.script.Settings) }
 
 // global is the part of the global object that belongs to the call.
 func (r *run) global(name string, builtin goja.Value) goja.Value {

@@ -40,9 +40,6 @@ func (r *Realm) parseDate(v goja.Value) goja.Value {
 		panic(r.rt.NewTypeError("Cannot convert a Symbol value to a string"))
 	}
 	text := v.String()
-	if r.actsAsRelease05() {
-		return r.parseDateAsRelease05(text)
-	}
 	if ms, ok := dateparse.Parse(text); ok {
 		return r.rt.ToValue(ms)
 	}

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"slices"
 	"time"
 
 	"github.com/dop251/goja"
@@ -67,9 +66,6 @@ func (g *global) give(name string, v goja.Value) {
 }
 
 func (g *global) make(name string) goja.Value {
-	if slices.Contains(laterGlobals, name) && g.actsAsRelease05() {
-		return nil
-	}
 	if name == "WebSocket" && !g.platform.needsWebSocket && g.gaps().AllowsFallbacks() {
 		return nil
 	}

@@ -72,7 +72,6 @@ func intlNatives(realm *Realm) members {
 		"relativeTimeFormat": of("RelativeTimeFormat").newRelativeTimeFormat,
 		"missing":            strings.Join(intl.Missing, " "),
 		"allowsFallbacks":    r.gaps().AllowsFallbacks(),
-		"actsAsRelease05":    r.actsAsRelease05(),
 		"isRequired":         func(member string) bool { return slices.Contains(r.platform.required, member) },
 		"isPolyfilled":       func(member string) bool { return slices.Contains(r.platform.polyfilled, member) },
 		"noteGap":            r.gaps().NoteGap,

@@ -107,7 +107,6 @@ func StandInNames(script string) (names []string) {
 func nodeModuleNatives(r *Realm) members {
 	return members{
 		"allowsFallbacks": r.gaps().AllowsFallbacks(),
-		"actsAsRelease05": r.actsAsRelease05(),
 		"isBuiltin":       IsNodeModule,
 		"exportsOf": func(module string) goja.Value {
 			return r.parseJSON(goja.FunctionCall{Arguments: []goja.Value{r.rt.ToValue(string(nodeExports()[module]))}})

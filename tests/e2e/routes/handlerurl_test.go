@@ -27,11 +27,6 @@ type handlerSite struct {
 
 // startHandler takes the body of fetch(request, env, ctx), which also has url, and further fields of the listener.
 func startHandler(t *testing.T, code, listener string) handlerSite {
-	return startHandlerWith(t, code, listener, "")
-}
-
-// startHandlerWith also takes further settings.
-func startHandlerWith(t *testing.T, code, listener, settings string) handlerSite {
 	requests := new(atomic.Int32)
 	origin := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
@@ -50,7 +45,7 @@ func startHandlerWith(t *testing.T, code, listener, settings string) handlerSite
 	in := start(t, fmt.Sprintf("listen: { proxy: { address: '127.0.0.1:0', hosts: [shop.test, other.test], %s }, http: { address: '127.0.0.1:0' } }\n", listener)+
 		embedded+"routes: [{ path: /, namespace: app }]\n"+
 		inlineScript("export default { async fetch(request, env, ctx) { const url = new URL(request.url); "+code+" } }",
-			fmt.Sprintf("settings: { origin: %[1]q, host: %q, %s }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL, host, settings),
+			fmt.Sprintf("settings: { origin: %[1]q, host: %q }, allow: { http: %[1]q, networks: 127.0.0.0/8 }", origin.URL, host),
 			fmt.Sprintf("fetch: { tls: { ca-file: %q } }", filepath.Join(dir, "ca.pem"))))
 	return handlerSite{instance: in, originHost: host, requests: requests}
 }
@@ -72,34 +67,24 @@ func (s handlerSite) expectRedirect(target, want string, headers ...string) {
 }
 
 const (
-	compatSetting   = `COCACHE_COMPAT: "0.5"`
 	shopHost        = "Host: shop.test"
 	fetchFromOrigin = `return fetch(env.origin + url.pathname + url.search)`
 	redirectToHTTPS = `if (url.protocol !== "https:") { url.protocol = "https:"; return Response.redirect(url.href, 301) } `
 )
 
-func TestHandlersForTheStandInGetTheirPage(t *testing.T) {
+func TestHandlersReachTheOriginOfTheirSettings(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct{ code, settings string }{
-		"sets the host":          {code: `url.host = env.host; return fetch(url)`},
-		"copies the request":     {code: `url.host = env.host; return fetch(new Request(url, request))`},
-		"sets the name and port": {code: `[url.hostname, url.port] = env.host.split(":"); return fetch(url, { headers: request.headers })`},
-		"names its origin":       {code: fetchFromOrigin},
-		"resolves a path":        {code: `return fetch(new URL(url.pathname + url.search, env.origin), request)`},
-		"replaces the stand-in":  {code: `return fetch(request.url.replace("https://loader.invalid", env.origin))`},
-		"compares the host":      {code: `if (url.hostname !== "loader.invalid") throw new Error("other host"); ` + fetchFromOrigin},
-		"replaces a pattern":     {`return fetch(request.url.replace(/^https:\/\/[^/]+/, env.origin))`, compatSetting},
-		"redirects to HTTPS":     {redirectToHTTPS + fetchFromOrigin, compatSetting},
-		"refuses HTTP":           {`if (url.protocol !== "https:") return new Response(null, { status: 403 }); ` + fetchFromOrigin, compatSetting},
+	for name, code := range map[string]string{
+		"sets the host":          `url.host = env.host; return fetch(url)`,
+		"copies the request":     `url.host = env.host; return fetch(new Request(url, request))`,
+		"sets the name and port": `[url.hostname, url.port] = env.host.split(":"); return fetch(url, { headers: request.headers })`,
+		"names its origin":       fetchFromOrigin,
+		"resolves a path":        `return fetch(new URL(url.pathname + url.search, env.origin), request)`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := startHandlerWith(t, c.code, "", c.settings)
-			hosts := []string{"shop.test", "shop.test:8080"}
-			if c.settings != "" { // otherwise the client would choose the server
-				hosts = append(hosts, s.originHost)
-			}
-			for _, host := range hosts {
+			s := startHandler(t, code, "")
+			for _, host := range []string{"shop.test", "shop.test:8080"} {
 				for range 2 {
 					s.expect("GET /a%20b?c", http.StatusOK, "origin /a%20b?c", "Host: "+host)
 				}
@@ -150,17 +135,13 @@ func TestHostHeaderDoesNotChooseAnOriginThatTheHandlerNames(t *testing.T) {
 	s.expect("GET /named", http.StatusOK, "origin /page", shopHost)
 }
 
-func TestHandlersRequestFollowsRedirectsOnlyWithTheSetting(t *testing.T) {
+func TestHandlersRequestDoesNotFollowRedirects(t *testing.T) {
 	t.Parallel()
 	const code = `const response = await fetch(new Request(env.origin + url.pathname, request))
 		return response.ok ? response : new Response("origin problem", { status: 502 })`
 	s := startHandler(t, code, "")
 	s.expect("GET /moved", http.StatusBadGateway, "origin problem", shopHost)
 	s.expectRequests(1)
-
-	s = startHandlerWith(t, code, "", compatSetting)
-	s.expect("GET /moved", http.StatusOK, "origin /page", shopHost)
-	s.expectRequests(2)
 }
 
 func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {

@@ -21,7 +21,6 @@
  *   relativeTimeFormat(locales: string, options: unknown): Formatter,
  *   missing: string,
  *   allowsFallbacks: boolean,
- *   actsAsRelease05: boolean,
  *   isPolyfilled(member: string): boolean,
  *   isRequired(member: string): boolean,
  *   noteGap(member: string, message: string): void,
@@ -243,7 +242,4 @@ const observed = new Proxy(namespace, {
   },
 });
 
-const { DateTimeFormat, NumberFormat, Collator } = namespace;
-const ofRelease05 = { DateTimeFormat, NumberFormat, Collator, getCanonicalLocales, [Symbol.toStringTag]: "Intl" };
-
-module.exports = { Intl: native.actsAsRelease05 ? ofRelease05 : observed, dateTimeFormat, numberFormat, collator, changeCase };
+module.exports = { Intl: observed, dateTimeFormat, numberFormat, collator, changeCase };

@@ -5,7 +5,7 @@
  * @typedef {{functions?: string[], objects?: string[], constants?: Members}} Exports
  */
 
-/** @type {{allowsFallbacks: boolean, actsAsRelease05: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
+/** @type {{allowsFallbacks: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
 const native = require("native");
 const { refuse, unsupported } = require("./node-unsupported.cjs");
 
@@ -111,7 +111,7 @@ const isHollow = (name) => !implementations[name] && Object.keys(native.exportsO
 function load(specifier, use) {
   const name = specifier.startsWith("node:") ? specifier.slice("node:".length) : specifier;
   const mayBeAbsent = use === "optional" && native.allowsFallbacks;
-  if (!native.isBuiltin(specifier) || mayBeAbsent && (native.actsAsRelease05 || isHollow(name))) {
+  if (!native.isBuiltin(specifier) || mayBeAbsent && isHollow(name)) {
     const error = new Error(`Cannot find module '${specifier}': it is neither bundled nor provided by cocache`);
     throw Object.assign(error, { code: "MODULE_NOT_FOUND" });
   }
