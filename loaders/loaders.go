@@ -210,7 +210,7 @@ func open(ctx context.Context, s Spec, granted capability.Set) (Loader, error) {
 	case JS:
 		return js.Open(ctx, js.Spec{Name: s.Name, LocalName: s.LocalName, Source: s.Source, Codec: s.Codec, KeyFunction: s.KeyFunction, Timeout: s.Limits.Timeout,
 			Isolation: js.Isolation(s.Isolation), Worker: s.Worker, Library: s.Scripts, Unconfined: unconfined(s),
-			State: js.State(s.State), BehindHTTPCache: s.BehindHTTPCache, HasOrigin: s.Origin != "", Supervisor: s.Supervisor, CPU: s.CPU,
+			State: js.State(s.State), BehindHTTPCache: s.BehindHTTPCache, Supervisor: s.Supervisor, CPU: s.CPU,
 			MaxMemory: s.Limits.MaxMemory, MaxInstances: s.Limits.MaxInstances, MaxOutput: s.Limits.MaxOutputBytes,
 			Capabilities: granted})
 	case SQL:

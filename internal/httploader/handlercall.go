@@ -33,7 +33,6 @@ func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerRes
 	header, now := withoutPublicCookies(httpvalue.RestoreUnstored(parsed.Header())), time.Now()
 	delete(header, nonceHeader)
 	RelativizeLocation(header, asked.Origin)
-	RelativizeLocation(header, caller.StandInOrigin) // a handler for release 0.5.0 gets that origin instead
 	resp := &Response{Response: &http.Response{StatusCode: parsed.Status, Header: header, ContentLength: -1}, sent: now, received: now}
 	return &handlerResponse{resp, parsed.Body, parsed.InitialAge}, result, nil
 }

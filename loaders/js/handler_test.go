@@ -41,38 +41,16 @@ func TestHandlerGetsOnlyWhatSelectsTheEntry(t *testing.T) {
 	})
 }
 
-func TestHandlerThatNamesTheStandInGetsIt(t *testing.T) {
-	const (
-		withHost = "http://shop.test:8080/a shop.test:8080 manual object"
-		standIn  = "https://loader.invalid/a  follow undefined"
-	)
+func TestHandlerGetsTheClientsRequestWhateverHostItNames(t *testing.T) {
 	ctx := caller.With(t.Context(), &caller.Caller{Request: caller.Request{Origin: "http://shop.test:8080", Target: "/a"}})
-	expect := func(t *testing.T, in js.Spec, code, want string) {
-		t.Helper()
-		in.Name, in.Codec = "app.js", "string"
-		in.Source = []byte(code + `
-			export default { fetch: (r) => new Response([r.url, r.headers.get("host"), r.redirect, typeof r.cf].join(" ")) }`)
-		r, err := open(t, in).Load(ctx, loader.Request{Key: "/a"})
-		if got := responseOf(t, r, err).Body; got != want {
-			t.Errorf("%s: got %q, want %q", code, got, want)
+	inBoth(t, func(t *testing.T, in js.Spec) {
+		l := openScript(t, in, `export default { fetch: (r) =>
+			new Response([r.url.replace("loader.invalid", "default.test"), r.headers.get("host"), r.redirect, typeof r.cf].join(" ")) }`)
+		r, err := l.Load(ctx, loader.Request{Key: "/a"})
+		if got, want := responseOf(t, r, err).Body, "http://shop.test:8080/a shop.test:8080 manual object"; got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
-	}
-	inBoth(t, func(t *testing.T, in js.Spec) { expect(t, in, `const base = "https://loader.invalid"`, standIn) })
-	trusted := js.Spec{Isolation: js.Trusted}
-	for code, want := range map[string]string{
-		`const isOwn = (url) => url.hostname === 'loader.invalid'`:  standIn,
-		"const base = (path) => `https://loader.invalid${path}`":    standIn,
-		`const own = /^https:\/\/loader\.invalid/`:                  standIn,
-		`const own = new RegExp("^(www|loader\\.invalid)")`:         standIn,
-		`// formerly https://loader.invalid`:                        withHost,
-		"const o = {\n// formerly https://loader.invalid\na: 1 }":   withHost,
-		`const f = (loader) => loader.invalid || loader.invalidate`: withHost,
-		`const event = "loader.invalidated"`:                        withHost,
-	} {
-		expect(t, trusted, code, want)
-	}
-	trusted.Capabilities.Settings = map[string]string{"base": "https://loader.invalid"}
-	expect(t, trusted, "", standIn)
+	})
 }
 
 func TestHandlerResponseFollowsTheProxysRules(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -93,8 +92,6 @@ type Spec struct {
 	// BehindHTTPCache says that the service's HTTP cache makes the requests of a fetch handler. Otherwise they
 	// have a stand-in for the host.
 	BehindHTTPCache bool
-	// HasOrigin reports that the namespace has loader.origin, so that a fetch handler expects the client's host.
-	HasOrigin bool
 	// Timeout bounds one call, waiting for an instance not included; 0 is 2s.
 	Timeout time.Duration
 	// MaxOutput bounds the bytes of one value; 0 is 8MiB.
@@ -168,7 +165,6 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	}
 	if exports.Handler {
 		l.isHandler = true
-		l.expectsStandInHost = s.expectsStandInHost(exports)
 		toplevel.NoteHandler(ctx, s.Capabilities.Namespace)
 	}
 	if s.State != Pooled {
@@ -184,19 +180,6 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		return &batch{l}, nil
 	}
 	return l, nil
-}
-
-// expectsStandInHost reports whether a fetch handler gets the stand-in's request, because it names that host.
-func (s *Spec) expectsStandInHost(exports guest.Exports) bool {
-	namesHost := exports.NamesStandInHost
-	for _, setting := range s.Capabilities.Settings {
-		namesHost = namesHost || strings.Contains(setting, caller.StandInHost)
-	}
-	if !namesHost || s.HasOrigin {
-		return false
-	}
-	s.Capabilities.Log.Warn("the fetch handler names " + caller.StandInHost + ", so every request has that host; remove the name to get the client's")
-	return true
 }
 
 func (s *Spec) complete() error {
@@ -272,8 +255,6 @@ type single struct {
 	reruns    reruns
 	failures  failureStreak
 	state     atomic.Pointer[generation] // of pooled state
-	// expectsStandInHost reports that the handler was written for release 0.5.0, whose request it gets; set by Open.
-	expectsStandInHost bool
 	// stateDropped limits the messages about a new generation.
 	stateDropped notice.Notice
 	// extended limits the warnings that a call got more time.
@@ -293,10 +274,6 @@ func (l *single) Load(ctx context.Context, req loader.Request) (loader.Result, e
 	call := guest.Call{Derive: l.spec.KeyFunction, Requests: []loader.Request{req}, Headers: caller.Headers(ctx)}
 	switch asked := caller.RequestOf(ctx); {
 	case !l.isHandler:
-	case asked.Origin != "" && l.expectsStandInHost:
-		asked.Origin = caller.StandInOrigin
-		ctx = caller.With(ctx, &caller.Caller{Headers: call.Headers, Request: asked})
-		call.URL, call.WithoutHost = asked.Origin+asked.Target, true
 	case asked.Origin != "":
 		call.URL = asked.Origin + asked.Target
 	case l.spec.BehindHTTPCache: // the load began before the script was known to be a handler

@@ -40,7 +40,6 @@ type Program struct {
 	main     *goja.Program
 	platform *web.Platform
 
-	namesStandInHost bool // see Exports
 	hasFetchListener bool
 
 	directive   string // on fallbacks
@@ -81,8 +80,7 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	expectsStandInHost := directive != useNoFallbacks && namesStandInHost(code) // release 0.5.0 had no such directive
-	return &Program{main: main, platform: platform, namesStandInHost: expectsStandInHost, hasFetchListener: fetchListener().MatchString(code),
+	return &Program{main: main, platform: platform, hasFetchListener: fetchListener().MatchString(code),
 		directive: directive, gapWarnings: new(gapWarnings)}, nil
 }
 

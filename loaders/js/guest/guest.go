@@ -67,11 +67,6 @@ type Call struct {
 	Headers map[string]string
 	// URL is that of a fetch handler's request, whose response the caller then has to judge. It may be empty.
 	URL string
-	// WithoutHost gives that request no Host header and no cf, as in release 0.5.0.
-	WithoutHost bool
-	// FollowsRedirects gives it redirect: "follow" instead of "manual". WithoutHost implies that.
-	// Only Go programs set it.
-	FollowsRedirects bool
 	// Fresh gives the call a runtime of its own, even if the script has pooled state.
 	Fresh bool
 	// Generation selects pooled state. Calls with different numbers never share a runtime.
@@ -85,15 +80,13 @@ type Exports struct {
 	Bytes bool
 	// Handler reports that the script has a fetch handler instead of load.
 	Handler bool
-	// NamesStandInHost reports that its code has the host name loader.invalid.
-	NamesStandInHost bool
 }
 
 // Inspect runs the script's top level and reports what it exports. It fails
 // when there is no load, or no default export for a call that is to derive.
 func (s *Script) Inspect(ctx context.Context, h Host, c Call) (e Exports, err error) {
 	err = s.within(ctx, h, c, func(_ *run, entry entry) error {
-		e = Exports{LoadAll: entry.loadAll != nil, Bytes: entry.bytes, Handler: entry.handler, NamesStandInHost: s.Program.namesStandInHost}
+		e = Exports{LoadAll: entry.loadAll != nil, Bytes: entry.bytes, Handler: entry.handler}
 		return nil
 	})
 	return e, err

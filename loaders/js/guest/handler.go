@@ -6,7 +6,6 @@ package guest
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/dop251/goja"
 
@@ -33,21 +32,6 @@ func isRouter(o *goja.Object) bool {
 	return method(o, "fetch") != nil && method(o, "cocache: no such method") != nil
 }
 
-// standInLiteral matches caller.StandInHost in a string or a regular expression, but not a property of a variable.
-var standInLiteral = lazy.Regexp(`["'\x60/]loader\.invalid\b|\bloader\\+\.invalid\b`)
-
-// namesStandInHost takes translated code, in which a remaining comment has its own lines.
-func namesStandInHost(code string) bool {
-	for line := range strings.Lines(code) {
-		line = strings.TrimSpace(line)
-		isComment := strings.HasPrefix(line, "//") || strings.HasPrefix(line, "/*") || strings.HasPrefix(line, "*")
-		if !isComment && strings.Contains(line, ".invalid") && standInLiteral().MatchString(line) {
-			return true
-		}
-	}
-	return false
-}
-
 // handle is load for a fetch handler.
 func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	target := r.call.URL
@@ -58,7 +42,7 @@ func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	}
 	var args []goja.Value
 	err = r.guarded(func() error {
-		request := r.newRequest(target)
+		request := r.realm.IncomingRequest(target, r.requestHeaders())
 		if request == nil {
 			return &loader.Error{Kind: loader.BadKey, Message: "the request's host is not valid in a URL"}
 		}
@@ -77,18 +61,6 @@ func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	}
 	o := r.handlerOutcome(v)
 	return o, o.Err
-}
-
-// newRequest returns nil if the URL is invalid.
-func (r *run) newRequest(url string) goja.Value {
-	if r.call.WithoutHost {
-		return r.realm.NewRequest(url, r.requestHeaders())
-	}
-	request := r.realm.IncomingRequest(url, r.requestHeaders())
-	if request != nil && r.call.FollowsRedirects {
-		return r.realm.FollowingRedirects(request)
-	}
-	return request
 }
 
 // handlerOutcome accepts a Response, or a result that a method of ctx has made.

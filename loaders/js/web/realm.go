@@ -159,16 +159,6 @@ func (r *Realm) promise(f func() goja.Value) goja.Value {
 	return r.rt.ToValue(promise)
 }
 
-// NewRequest returns a GET request. It does not depend on the script's global variables.
-func (r *Realm) NewRequest(url string, headers goja.Value) goja.Value {
-	return r.construct(r.require("request").Get("Request"), r.rt.ToValue(url), r.newObject(members{"headers": headers}))
-}
-
-// FollowingRedirects returns a copy of a request with redirect: "follow".
-func (r *Realm) FollowingRedirects(request goja.Value) goja.Value {
-	return r.construct(r.require("request").Get("Request"), request, r.newObject(members{"redirect": "follow"}))
-}
-
 // IncomingRequest returns the GET request that Cloudflare Workers would give a handler. It returns nil if the URL is invalid.
 func (r *Realm) IncomingRequest(url string, headers goja.Value) goja.Value {
 	parsed, err := weburl.Parse(url, nil)

@@ -1,6 +1,6 @@
 package routes_test
 
-// This file has fetch handlers that were written for https://loader.invalid, and others that need the client's URL.
+// This file tests the URL of a fetch handler's request, and the URLs that handlers derive from it.
 
 import (
 	"crypto/sha256"
@@ -171,20 +171,9 @@ func TestRedirectThatAHandlerRejectsDoesNotReplaceAStalePage(t *testing.T) {
 	})
 }
 
-func TestHandlerOfRelease060MayNameTheStandIn(t *testing.T) {
+func TestRedirectToTheClientsHostBecomesAPath(t *testing.T) {
 	t.Parallel()
-	const script = `export default { fetch: (request) => new Response(request.url.replace("loader.invalid", "default.test")) }`
-	for _, namespace := range []string{
-		inlineScript(`"use no fallbacks"; ` + script),
-		inlineScript(script, "origin: 'http://origin.test', allow: { http: 'http://origin.test' }"),
-	} {
-		start(t, listeners+embedded+"routes: [{ path: /, namespace: app }]\n"+namespace).expect("GET /a", http.StatusOK, "http://localhost/a", "Host: localhost")
-	}
-}
-
-func TestRedirectToTheStandInBecomesAPath(t *testing.T) {
-	t.Parallel()
-	startHandler(t, `return Response.redirect("https://loader.invalid/new?a")`, "").expectRedirect("/old", "/new?a", shopHost)
+	startHandler(t, `return Response.redirect(url.origin + "/new?a")`, "").expectRedirect("/old", "/new?a", shopHost)
 }
 
 func TestHandlersTTLAppliesToAURLWithAToken(t *testing.T) {

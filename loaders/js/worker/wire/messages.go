@@ -196,8 +196,6 @@ func (m *Call) code(c *coder) {
 		table(c, &m.Headers, c.text)
 	}
 	c.text(&m.URL)
-	c.flag(&m.WithoutHost)
-	c.flag(&m.FollowsRedirects)
 }
 
 // Stop ends a call. Its Result still comes.
@@ -221,7 +219,6 @@ func (m *Result) code(c *coder) {
 	c.flag(&m.Exports.LoadAll)
 	c.flag(&m.Exports.Bytes)
 	c.flag(&m.Exports.Handler)
-	c.flag(&m.Exports.NamesStandInHost)
 	list(c, &m.Outcomes, c.outcome)
 	number(c, &m.CPU)
 	c.flag(&m.Grown)
