@@ -140,7 +140,7 @@ func (l *single) runAttempts(ctx context.Context, c guest.Call, op operation) er
 		}
 		l.noteRerun(ctx, a, err, restricted)
 		fullHeap = a.fullHeap
-		if restricted || !c.Fresh && errors.Is(err, guest.ErrDisplacedByGap) {
+		if restricted {
 			c.Fresh = true
 		} else if a.dedicated == dedicated {
 			n++

@@ -152,7 +152,7 @@ func TestUnsupportedAPIsAreNamed(t *testing.T) {
 
 // Packages call these functions if they exist, and do without them otherwise.
 func TestOptionalNodeFunctionsStayAbsent(t *testing.T) {
-	const source = `"use no fallbacks"; export const load = () => [
+	const source = `export const load = () => [
 		process.release.name === "node", process.binding?.("util"), process.getBuiltinModule?.("fs"), process.emit?.("e"),
 		process.memoryUsage?.(), process.getuid?.(), process.umask?.(), console.createTask?.("t"),
 	].some(Boolean)`
@@ -223,4 +223,18 @@ func TestProcessEnvHasOnlyTheScriptsSettings(t *testing.T) {
 			t.Errorf("with a setting: got %s, %v", r.Value, err)
 		}
 	})
+}
+
+func openAndLoad(t *testing.T, s js.Spec) error {
+	l, err := js.Open(t.Context(), s)
+	if err != nil {
+		return err
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	if batch, ok := l.(loader.BatchLoader); ok {
+		_, err = batch.LoadAll(t.Context(), []loader.Request{{Key: "1"}})
+		return err
+	}
+	_, err = l.Load(t.Context(), loader.Request{Key: "1"})
+	return err
 }

@@ -134,7 +134,7 @@ func (h webHost) Stores() goja.Value {
 		return nil
 	case unknownFrame:
 		const message = "AsyncLocalStorage cannot follow this thenable; await it in an async function instead of returning it"
-		h.NoteGap("", message)
+		h.NoteGap(message)
 		panic(h.rt.NewTypeError(message))
 	default:
 		return f.stores

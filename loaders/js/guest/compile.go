@@ -41,9 +41,7 @@ type Program struct {
 	platform *web.Platform
 
 	hasFetchListener bool
-
-	directive   string // on fallbacks
-	gapWarnings *gapWarnings
+	gapWarnings      *gapWarnings
 }
 
 // SyntaxError is a script that cannot be compiled.
@@ -75,13 +73,12 @@ func Compile(name string, source []byte) (*Program, error) {
 		return nil, err
 	}
 	platform := web.NewPlatformFor(code) // first, because it configures the regular expression engine
-	directive := directiveOf(source)
-	main, err := compileCode(name, code, mapping, directive)
+	platform.ShowsStandIns = expectsStandIns(source)
+	main, err := compileCode(name, code, mapping, platform)
 	if err != nil {
 		return nil, err
 	}
-	return &Program{main: main, platform: platform, hasFetchListener: fetchListener().MatchString(code),
-		directive: directive, gapWarnings: new(gapWarnings)}, nil
+	return &Program{main: main, platform: platform, hasFetchListener: fetchListener().MatchString(code), gapWarnings: new(gapWarnings)}, nil
 }
 
 // CheckNesting returns a *SyntaxError if a script nests more deeply than new code may. Compile has
@@ -234,7 +231,7 @@ func parseCode(name, code string, mapping []byte) (*ast.Program, error) {
 	return tree, nil
 }
 
-func compileCode(name, code string, mapping []byte, directive string) (*goja.Program, error) {
+func compileCode(name, code string, mapping []byte, platform *web.Platform) (*goja.Program, error) {
 	if strings.Contains(code, "eval(") {
 		code = surrogates.RewriteCode("", code, "")
 	}
@@ -244,11 +241,7 @@ func compileCode(name, code string, mapping []byte, directive string) (*goja.Pro
 	}
 	hideNameHelper(tree, code)
 	surrogates.RewriteLiterals(tree)
-	var standIns []string
-	if directive != useNoFallbacks {
-		standIns = web.StandInNames(code)
-	}
-	featuretest.Rewrite(tree, standIns)
+	featuretest.Rewrite(tree, platform.HiddenStandIns(code))
 	nameMissingImports(tree)
 	if err := fixNewTarget(tree); err != nil {
 		return nil, engineError(name, err)

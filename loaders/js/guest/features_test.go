@@ -89,12 +89,12 @@ func TestScriptThatCreatesAMissingClassAtItsTopLevelStarts(t *testing.T) {
 	}
 }
 
-func TestTopLevelThatLacksAClassNamesTheDirective(t *testing.T) {
+func TestTopLevelThatLacksAClassNamesIt(t *testing.T) {
 	const source = `const text = { words: new Intl.Segmenter("en") }; export const load = () => Object.keys(text).join()`
-	if got := resultWithSettings(t, source); !strings.Contains(got, "Intl.Segmenter") || !strings.Contains(got, `"use no fallbacks"`) {
+	if got := resultWithSettings(t, source); !strings.Contains(got, "Intl.Segmenter") || !strings.Contains(got, "import a polyfill") {
 		t.Errorf("got %q", got)
 	}
-	expectResult(t, strict+source, "words")
+	expectResult(t, `Intl.Segmenter ??= class {};`+source, "words")
 
 	const unrelated = `if (!Intl.Segmenter) globalThis.isSimple = true; throw new Error("no setting"); export const load = () => 1`
 	if got := resultWithSettings(t, unrelated); !strings.Contains(got, "no setting") || strings.Contains(got, "Segmenter") {
@@ -127,7 +127,6 @@ func TestFeatureTestsOfNodeModules(t *testing.T) {
 	} {
 		expectInBundles(t, imports, test, want)
 	}
-	expectInBundles(t, strict+imports, `[typeof zlib.gzipSync, typeof WebSocket]`, "function,function")
 }
 
 func TestStandInsCanBeWrappedAndExtended(t *testing.T) {
@@ -138,8 +137,8 @@ func TestStandInsCanBeWrappedAndExtended(t *testing.T) {
 	expectInBundles(t, source, `await read("a").catch((error) => error.code)`, "ERR_METHOD_NOT_IMPLEMENTED")
 }
 
-// Bundles of release 0.5.0 got these from unenv. The expected results are those of Node.js 20.
-func TestFunctionsThatUnenvHad(t *testing.T) {
+// The expected results are those of Node.js 20.
+func TestTypeTestsAndAssertions(t *testing.T) {
 	const source = `import assert from "assert"; import util from "util"
 		const values = [true, Buffer.of(), new Date(), new Error(), Object, null, 1, /a/, "", Symbol(), undefined]
 		const tests = "Boolean Buffer Date Error Function Null NullOrUndefined Number Object Primitive RegExp String Symbol Undefined"
@@ -160,7 +159,6 @@ func TestOptionalImportsOfNodeModules(t *testing.T) {
 		`let m; try { m = require("path") } catch {}`:                                "object",
 		`const m = require("net")`:                                                   "object",
 		`const m = await import("net")`:                                              "object",
-		strict + `let m; try { m = require("net") } catch {}`:                        "object",
 	} {
 		expectInBundles(t, statements, "typeof m", want)
 	}
@@ -214,7 +212,6 @@ func TestWorkingGlobalsBeatShims(t *testing.T) {
 	const englishOnly = `if (!Intl.PluralRules) Intl.PluralRules = class { select = () => "other" }`
 	for _, c := range []struct{ shim, expression, want string }{
 		{englishOnly, `new Intl.PluralRules("pl").select(3)`, "few"},
-		{strict + englishOnly, `new Intl.PluralRules("pl").select(3)`, "few"},
 		{`Intl.ListFormat ??= class { format = () => "own" }`, `new Intl.ListFormat("de").format(["a", "b"])`, "a und b"},
 		{`if (typeof Buffer === "undefined") globalThis.Buffer = { isBuffer: () => false }`, `Buffer.isBuffer(Buffer.of())`, "true"},
 		{`globalThis.setImmediate ??= (f) => setTimeout(f, 0)`, `await new Promise((resolve) => setImmediate(resolve, 42))`, "42"},

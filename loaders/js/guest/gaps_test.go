@@ -12,17 +12,20 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-const strict = `"use no fallbacks";`
-
 // resultOf returns the value that a script loads, or its error.
 func resultOf(t *testing.T, source string) string {
+	t.Helper()
+	return resultOn(t, &cannedHost{}, source)
+}
+
+func resultOn(t *testing.T, host *cannedHost, source string) string {
 	t.Helper()
 	program, err := guest.Compile("a.js", []byte(source))
 	if err != nil {
 		t.Fatal(err)
 	}
 	script := &guest.Script{Program: program, Codec: "string"}
-	out, err := script.Run(t.Context(), &cannedHost{}, guest.Call{Requests: []loader.Request{{Key: "k"}}})
+	out, err := script.Run(t.Context(), host, guest.Call{Requests: []loader.Request{{Key: "k"}}})
 	if err != nil {
 		return err.Error()
 	}
@@ -35,10 +38,13 @@ func catching(expression string) string {
 		export async function load() { try { return String((` + expression + `)) } catch { return "caught" } }`
 }
 
-func expectRefusal(t *testing.T, source, name string) {
+// expectWarning checks that a script loads its fallback, and that the log names the missing feature.
+func expectWarning(t *testing.T, source, fallback, name string) {
 	t.Helper()
-	if got := resultOf(t, source); !strings.Contains(got, name) || !strings.Contains(got, `"use fallbacks"`) {
-		t.Errorf("%s\ngot %q, want an error that names %s and the directive", source, got, name)
+	host := &cannedHost{}
+	got, log := resultOn(t, host, source), strings.Join(host.lines, "\n")
+	if got != fallback || !strings.Contains(log, name) {
+		t.Errorf("%s\ngot %q and the log %q, want %q and a warning that names %s", source, got, log, fallback, name)
 	}
 }
 
@@ -49,7 +55,7 @@ func expectResult(t *testing.T, source, want string) {
 	}
 }
 
-func TestCaughtGapsFailTheCall(t *testing.T) {
+func TestCaughtGapsAreLogged(t *testing.T) {
 	for expression, name := range map[string]string{
 		`new Intl.NumberFormat("cs")`:                                     `"cs"`,
 		`new Intl.DateTimeFormat("de-u-ca-iso8601")`:                      "iso8601",
@@ -64,13 +70,10 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 		`Intl.DateTimeFormat("en", {dayPeriod: "long"})`:                  "dayPeriod",
 		`Intl.DateTimeFormat("en", {fractionalSecondDigits: 1})`:          "fractionalSecondDigits",
 		`"a".localeCompare("b", "en", {ignorePunctuation: 1})`:            "ignorePunctuation",
-		`new Intl.Locale("en").getCalendars()`:                            "Intl.Locale",
-		`new Intl.PluralRules().selectRange(1, 2)`:                        "selectRange",
 		`new Intl.PluralRules().select(2 ** 53)`:                          "MAX_SAFE_INTEGER",
 		`Intl.Collator(Array(101).fill("en"))`:                            "100 entries",
 		`new Intl.Segmenter().segment("a")`:                               "Intl.Segmenter",
 		`Intl.supportedValuesOf("unit")`:                                  "Intl.supportedValuesOf",
-		`Intl.DateTimeFormat().formatRange(0, 1)`:                         "formatRange",
 		`node("util").inspect([new Map().keys()])`:                        "util.inspect of Map Iterator",
 		`node("util").format("%o", new Headers())`:                        "util.inspect of Headers",
 		`node("zlib").gzipSync("a")`:                                      "zlib.gzipSync",
@@ -89,9 +92,7 @@ func TestCaughtGapsFailTheCall(t *testing.T) {
 		`await crypto.subtle.deriveBits({name: "PBKDF2", hash: "SHA-256", salt: new Uint8Array(1), iterations: 1},
 			await crypto.subtle.importKey("raw", new Uint8Array(4), "PBKDF2", false, ["deriveBits"]), 8e5)`: "length",
 	} {
-		expectRefusal(t, strict+catching(expression), name)
-		expectResult(t, catching(expression), "caught")
-		expectResult(t, `"use fallbacks";`+catching(expression), "caught")
+		expectWarning(t, catching(expression), "caught", name)
 	}
 }
 
@@ -101,18 +102,15 @@ func TestGapsWithoutAnException(t *testing.T) {
 		{`Intl.Collator.supportedLocalesOf(["ja", "en"])`, `"ja"`, "en"},
 		{`Intl.Segmenter ? new Intl.Segmenter().segment("a") : "split"`, "Intl.Segmenter", "split"},
 		{`globalThis.never && (Intl.Segmenter = 1), "Segmenter" in Intl`, "Intl.Segmenter", "false"},
-		{`node("https").globalAgent`, "https.globalAgent", "undefined"},
 		{`Intl.Segmenter ??= "late"`, "Intl.Segmenter", "late"},
 		{`Intl.Segmenter = Intl.Segmenter`, "Intl.Segmenter", "undefined"},
 		{`Intl.NumberFormat = class {}, (1.5).toLocaleString(["cs", "en"])`, `"cs"`, "1.5"},
 	} {
-		expectRefusal(t, strict+catching(c.expression), c.name)
-		expectResult(t, catching(c.expression), c.fallback)
-		expectResult(t, `"use fallbacks";`+catching(c.expression), c.fallback)
+		expectWarning(t, catching(c.expression), c.fallback, c.name)
 	}
 }
 
-func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
+func TestErrorsThatOtherEnginesShareAreNotLogged(t *testing.T) {
 	for _, expression := range []string{
 		`new Intl.NumberFormat("en_US")`,
 		`new Intl.NumberFormat("en", {notation: "tiny"})`,
@@ -120,7 +118,6 @@ func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
 		`new Intl.DateTimeFormat("en", {timeZone: "Mars/Olympus"})`,
 		`new Intl.RelativeTimeFormat().format(1, "decade")`,
 		`new Intl.Locale("en_US")`,
-		`new Intl.DisplayNames("en")`,
 		`new Intl.DateTimeFormat("en", {timeZone: "+99:99"})`,
 		`node("crypto").createHash("ecdsa-nonsense")`,
 		`node("crypto").createHash("none")`,
@@ -128,16 +125,17 @@ func TestErrorsThatOtherEnginesShareCanBeCaught(t *testing.T) {
 		`node("fs").readFileSync("a")`,
 		`node("child_process").execSync("a")`,
 	} {
-		expectResult(t, strict+catching(expression), "caught")
+		host := &cannedHost{}
+		if got := resultOn(t, host, catching(expression)); got != "caught" || len(host.lines) > 0 {
+			t.Errorf("%s: got %q and the log %q", expression, got, host.lines)
+		}
 	}
 }
 
-func TestProbesAndPolyfillsAreNoGaps(t *testing.T) {
+func TestPolyfillsOfIntlApply(t *testing.T) {
 	for expression, want := range map[string]string{
-		`typeof Intl.Segmenter === "function" && new Intl.Segmenter()`:               "[object Intl.Segmenter]",
 		`(1.5).toLocaleString(new Intl.Locale("DE"))`:                                "1,5",
 		`(1.5).toLocaleString(["tlh", "de", "cs"])`:                                  "1,5",
-		`Intl.NumberFormat.supportedLocalesOf(["tlh", "cs"])`:                        "cs",
 		`Intl.Segmenter ??= "own"`:                                                   "own",
 		`Intl.Segmenter || (Intl["Segmenter"] = "own")`:                              "own",
 		`"Segmenter" in Intl || Object.assign(Intl, { Segmenter: "own" }).Segmenter`: "own",
@@ -145,74 +143,23 @@ func TestProbesAndPolyfillsAreNoGaps(t *testing.T) {
 
 		`((intl) => intl.Segmenter ?? Object.defineProperty(intl, "Segmenter", { value: "own" }).Segmenter)(Intl)`: "own",
 	} {
-		expectResult(t, strict+"const value = "+expression+";"+catching("value"), want)
+		expectResult(t, "const value = "+expression+";"+catching("value"), want)
 	}
 }
 
-func TestGapsInBundles(t *testing.T) {
-	const (
-		probe  = `try { Intl.NumberFormat("cs") } catch {};`
-		assign = `Intl.NumberFormat = "own";`
-		load   = `export const load = () => Intl.NumberFormat`
-	)
-	files := fstest.MapFS{}
-	for name, source := range map[string]string{
-		"allows.ts":  "/*! license */\n// why\n'use strict'\n'use fallbacks'\nimport 'node:os'\n" + catching(`Intl.NumberFormat("cs")`),
-		"imports.ts": strict + `export { load } from "./allows.ts"`,
-		"exports.js": `export { load } from "./catches.js"`,
-		"catches.js": strict + catching(`Intl.NumberFormat("cs")`),
-		"comment.js": "// 'use no fallbacks'\n" + catching(`Intl.NumberFormat("cs")`),
-		"common.cjs": "/*! license */\n'use strict'\n" + strict + probe + "exports.load = () => 1",
-		"throws.js":  "#!/bin/node\n" + strict + "export function load() {\n  return Intl.NumberFormat('cs')\n}",
-		"wraps.js":   strict + probe + assign + load,
-		"early.js":   strict + `import "polyfill";` + load,
-		"late.js":    strict + `import "library"; import "polyfill";` + load,
-
-		"node_modules/library/index.js":  probe,
-		"node_modules/polyfill/probe.js": probe,
-		"node_modules/polyfill/index.js": `import "./probe.js";` + assign,
-	} {
-		files[name] = &fstest.MapFile{Data: []byte(source)}
-	}
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, files); err != nil {
+func TestGapIsLoggedOnce(t *testing.T) {
+	program, err := guest.Compile("a.js", []byte("const probe = Intl.Segmenter;"+catching("probe")))
+	if err != nil {
 		t.Fatal(err)
 	}
-	for _, minify := range []bool{false, true} {
-		bundle := func(name string) string {
-			script, _, err := guest.Bundle(filepath.Join(dir, name), "bundle.js", minify)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return string(script)
-		}
-		for _, name := range []string{"allows.ts", "exports.js", "comment.js"} {
-			expectResult(t, bundle(name), "caught")
-		}
-		expectResult(t, bundle("early.js"), "own")
-		expectRefusal(t, bundle("throws.js"), "throws.js:3:")
-		for _, name := range []string{"imports.ts", "catches.js", "common.cjs", "wraps.js", "late.js"} {
-			expectRefusal(t, bundle(name), `"cs"`)
-		}
-	}
-}
-
-func TestScriptWithoutDirectiveIsWarnedOnce(t *testing.T) {
-	for directive, want := range map[string]int{"": 1, `"use fallbacks";`: 0} {
-		program, err := guest.Compile("a.js", []byte(directive+"const probe = Intl.Segmenter;"+catching("probe")))
-		if err != nil {
+	host := &cannedHost{}
+	for range 2 {
+		if _, err := (&guest.Script{Program: program}).Inspect(t.Context(), host, guest.Call{}); err != nil {
 			t.Fatal(err)
 		}
-		host := &cannedHost{}
-		for range 2 {
-			if _, err := (&guest.Script{Program: program}).Inspect(t.Context(), host, guest.Call{}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		log := strings.Join(host.lines, "\n")
-		if strings.Count(log, "Intl.Segmenter") != want || strings.Count(log, `"use no fallbacks"`) != want {
-			t.Errorf("directive %q: log = %q, want %d warnings", directive, log, want)
-		}
+	}
+	if log := strings.Join(host.lines, "\n"); strings.Count(log, "Intl.Segmenter") != 1 {
+		t.Errorf("log = %q, want one warning", log)
 	}
 }
 
@@ -231,19 +178,15 @@ func bundleWithLibrary(t *testing.T, source, library string, minify bool) string
 	return string(script)
 }
 
-func TestLocaleUnderEveryDirective(t *testing.T) {
+func TestLocaleCanBeReplaced(t *testing.T) {
 	const unrelated = `globalThis.never && Object.defineProperty(exports, "Locale", { value: "getCalendars" });`
 	const polyfill = `Intl.Locale ??= class { getCalendars() { return "own" } };`
-	for _, directive := range []string{"", strict, `"use fallbacks";`} {
-		expectResult(t, directive+catching(`new Intl.Locale("he").getWeekInfo().weekend`), "5,6")
-		expectResult(t, directive+catching(`Object.getOwnPropertyDescriptor(Intl, "Locale").value.name`), "Locale")
-		expectResult(t, directive+catching(`Intl.Locale = "own", Intl.Locale`), "own")
-		expectResult(t, directive+polyfill+catching(`new Intl.Locale("he").getCalendars()`), "own")
-		expectResult(t, directive+unrelated+catching(`new Intl.Locale("he").language`), "he")
-		if directive != strict {
-			expectResult(t, directive+catching(`new Intl.Locale("he").getHourCycles?.()`), "undefined")
-		}
-	}
+	expectResult(t, catching(`new Intl.Locale("he").getWeekInfo().weekend`), "5,6")
+	expectResult(t, catching(`Object.getOwnPropertyDescriptor(Intl, "Locale").value.name`), "Locale")
+	expectResult(t, catching(`Intl.Locale = "own", Intl.Locale`), "own")
+	expectResult(t, polyfill+catching(`new Intl.Locale("he").getCalendars()`), "own")
+	expectResult(t, unrelated+catching(`new Intl.Locale("he").language`), "he")
+	expectResult(t, catching(`new Intl.Locale("he").getHourCycles?.()`), "undefined")
 }
 
 func TestCallOfAbsentImportNamesIt(t *testing.T) {

@@ -141,14 +141,11 @@ func (s *Script) within(ctx context.Context, h Host, call Call, f func(*run, ent
 	if r.exports.load == nil {
 		if r.exports, err = r.enter(); err != nil {
 			r.markBroken()
-			return r.checkGaps(c, err)
+			return err
 		}
 	}
-	if len(r.gaps) > 0 { // no polyfill can excuse them any more
-		r.retired.Store(true)
-	}
 	c.firstFrame.stores = r.topLevelStores
-	return r.checkGaps(c, f(r, r.exports))
+	return f(r, r.exports)
 }
 
 // recovered makes a failure of the engine the script's: it is the script that
@@ -199,8 +196,7 @@ type run struct {
 	asyncContext   *asyncContext // nil until the script sets a store
 	topLevelStores goja.Value
 	rejections     []rejection // oldest first
-	gaps           []gap
-	absentMember   string // the last member of Intl that a script with fallbacks has not found
+	lastGap        string      // the message of the last missing feature that the script has met
 
 	trampoline goja.Callable // calls tried; reused because creating a function is expensive
 	tried      func()

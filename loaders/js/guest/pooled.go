@@ -2,17 +2,12 @@ package guest
 
 import (
 	"errors"
-	"fmt"
 	"sync"
 )
 
 // ErrDisplaced reports that a call could not finish because of another call that shared
 // its runtime or its process. The caller may run it again.
 var ErrDisplaced = errors.New("the call was interrupted by another call of the same script")
-
-// ErrDisplacedByGap is ErrDisplaced for pooled state in which another call has hit a missing feature.
-// It cannot happen to a call with Fresh set.
-var ErrDisplacedByGap = fmt.Errorf("%w, which used a missing feature", ErrDisplaced)
 
 // PooledState keeps a script's module state between calls. The calls share one runtime and
 // interleave where they await, like requests in a Node.js server. The runtime is replaced

@@ -99,8 +99,7 @@ func (r *run) lock(c *callState) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	err := c.ctx.Err()
-	joinsGap := c.awaited == nil && len(r.gaps) > 0 && r.retired.Load()
-	if err == nil && (joinsGap || r.brokenBy != nil && r.brokenBy != c) {
+	if err == nil && r.brokenBy != nil && r.brokenBy != c {
 		err = ErrDisplaced
 	}
 	if err != nil {

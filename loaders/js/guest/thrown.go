@@ -79,9 +79,9 @@ func (r *run) thrown(v goja.Value) error {
 		if r.script.Program.hasFetchListener && r.exports.load == nil && strings.Contains(message, "addEventListener") {
 			message += "; " + serviceWorkerAdvice // the top level has called it on the global object, under any name
 		}
-		mayLackMember := r.absentMember != "" && (strings.HasPrefix(message, "TypeError") || strings.Contains(message, r.absentMember))
-		if mayLackMember && r.exports.load == nil {
-			message += "; Intl." + r.absentMember + ` is not supported: if the script needs it only to start, begin it with "use no fallbacks"`
+		// The engine's error for a missing class, "Value is not a constructor", does not name it.
+		if r.exports.load == nil && strings.HasPrefix(message, "TypeError") && !strings.Contains(message, r.lastGap) {
+			message += "; " + r.lastGap + ": if the script needs it to start, import a polyfill first"
 		}
 		e.Message = loader.Clean(message)
 		return nil

@@ -12,11 +12,14 @@ import (
 	"github.com/dop251/goja/token"
 	"github.com/dop251/goja/unistring"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/intl"
 	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
+
+var packageDir = lazy.Regexp(`.*node_modules/(?:@[^/]+/)?[^/]+/`)
 
 // alternatives are suggested for globals of Node, browsers and Cloudflare Workers.
 var alternatives = map[string]string{

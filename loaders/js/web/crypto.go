@@ -74,7 +74,7 @@ func (s subtle) check(err error) {
 
 func (r *Realm) noteCryptoGap(prefix string, err error) {
 	if _, ok := errors.AsType[webcrypto.GapError](err); ok {
-		r.gaps().NoteGap("", prefix+err.Error())
+		r.noteGap(prefix + err.Error())
 	}
 }
 

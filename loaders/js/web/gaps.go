@@ -9,31 +9,19 @@ import (
 	"github.com/cocache/cocache/loaders/js/internal/intl"
 )
 
-// gapHost is a Host that fails a call which has hit a gap: a feature that Node.js and workerd have and this
-// package lacks. member is the member of Intl that has the gap, or is empty.
+// gapHost is a Host that is told of each gap that a script meets: a feature that Node.js and workerd have and this
+// package lacks.
 type gapHost interface {
-	NoteGap(member, message string)
-	NotePolyfill(member string)
-	AllowsFallbacks() bool
+	NoteGap(message string)
 }
 
-// ignoredGaps is the gapHost of a runtime that has no calls.
-type ignoredGaps struct{}
-
-func (ignoredGaps) NoteGap(_, _ string)   {}
-func (ignoredGaps) NotePolyfill(string)   {}
-func (ignoredGaps) AllowsFallbacks() bool { return true }
-
-func (r *Realm) gaps() gapHost {
+func (r *Realm) noteGap(message string) {
 	if host, ok := r.host.(gapHost); ok {
-		return host
+		host.NoteGap(message)
 	}
-	return ignoredGaps{}
 }
 
-func gapNatives(r *Realm) members {
-	return members{"noteGap": func(message string) { r.gaps().NoteGap("", message) }}
-}
+func gapNatives(r *Realm) members { return members{"noteGap": r.noteGap} }
 
 var webSocketTest = lazy.Regexp(`typeof WebSocket\b|\.WebSocket\b|["']WebSocket["']|\bWebSocket(: [\w$]+)?(, [\w$:, ]+)? \} = `)
 

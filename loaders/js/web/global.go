@@ -66,7 +66,7 @@ func (g *global) give(name string, v goja.Value) {
 }
 
 func (g *global) make(name string) goja.Value {
-	if name == "WebSocket" && !g.platform.needsWebSocket && g.gaps().AllowsFallbacks() {
+	if name == "WebSocket" && !g.platform.needsWebSocket && !g.platform.ShowsStandIns {
 		return nil
 	}
 	if part, ok := g.platform.byGlobal[name]; ok {

@@ -71,11 +71,10 @@ func intlNatives(realm *Realm) members {
 		"listFormat":         of("ListFormat").newListFormat,
 		"relativeTimeFormat": of("RelativeTimeFormat").newRelativeTimeFormat,
 		"missing":            strings.Join(intl.Missing, " "),
-		"allowsFallbacks":    r.gaps().AllowsFallbacks(),
+		"showsStandIns":      r.platform.ShowsStandIns,
 		"isRequired":         func(member string) bool { return slices.Contains(r.platform.required, member) },
 		"isPolyfilled":       func(member string) bool { return slices.Contains(r.platform.polyfilled, member) },
-		"noteGap":            r.gaps().NoteGap,
-		"notePolyfill":       r.gaps().NotePolyfill,
+		"noteGap":            r.noteGap,
 		"refuse":             func(member, message string) { of(member).refuse(message) },
 		"inICU":              byName(intl.InICU),
 		"canonical":          canonical,
@@ -233,7 +232,7 @@ func (r *intlRealm) throwIntl(err error) {
 		if !strings.HasPrefix(err.Error(), "Intl.") {
 			err = fmt.Errorf("%s: %w", "Intl."+r.member, err)
 		}
-		r.gaps().NoteGap(r.member, err.Error())
+		r.noteGap(err.Error())
 	}
 	if _, ok := errors.AsType[intl.TypeError](err); ok {
 		panic(r.newError("TypeError", "%v", err))

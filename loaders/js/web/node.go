@@ -81,8 +81,11 @@ const refusedProcessMethods = "abort chdir dlopen eventNames exit getActiveResou
 
 var processWord = lazy.Regexp(`\bprocess\b`)
 
-// StandInNames returns the names under which a script may find a function of Node's that only throws.
-func StandInNames(script string) (names []string) {
+// HiddenStandIns returns the names under which a script's feature tests must not find a function of Node's that only throws.
+func (p *Platform) HiddenStandIns(script string) (names []string) {
+	if p.ShowsStandIns {
+		return nil
+	}
 	if strings.Contains(script, "process") && processWord().MatchString(script) {
 		names = strings.Fields(refusedProcessMethods)
 	}
@@ -106,8 +109,8 @@ func StandInNames(script string) (names []string) {
 
 func nodeModuleNatives(r *Realm) members {
 	return members{
-		"allowsFallbacks": r.gaps().AllowsFallbacks(),
-		"isBuiltin":       IsNodeModule,
+		"showsStandIns": r.platform.ShowsStandIns,
+		"isBuiltin":     IsNodeModule,
 		"exportsOf": func(module string) goja.Value {
 			return r.parseJSON(goja.FunctionCall{Arguments: []goja.Value{r.rt.ToValue(string(nodeExports()[module]))}})
 		},

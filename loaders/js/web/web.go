@@ -28,6 +28,10 @@ const Source = "platform.js"
 // Platform is this package's script code, each part compiled when it is first
 // needed. It may be shared.
 type Platform struct {
+	// ShowsStandIns makes missing functions, classes and locales look present. They throw when they are used.
+	// Set it before the first Install.
+	ShowsStandIns bool
+
 	byName   map[string]compiledPart
 	byGlobal map[string]string // the name of the part that exports each global
 	preload  []string

@@ -1,6 +1,6 @@
 // Intl's DateTimeFormat, NumberFormat, Collator, PluralRules, ListFormat and RelativeTimeFormat. Locale has its own file.
 //
-// What is missing is absent. Under "use no fallbacks", or if the script cannot start without it, it looks present and
+// What is missing is absent. With showsStandIns, or if the script cannot start without it, it looks present and
 // refuses when it is used, unless the script has a polyfill for it.
 
 /**
@@ -20,11 +20,10 @@
  *   listFormat(locales: string, options: unknown): Separators,
  *   relativeTimeFormat(locales: string, options: unknown): Formatter,
  *   missing: string,
- *   allowsFallbacks: boolean,
+ *   showsStandIns: boolean,
  *   isPolyfilled(member: string): boolean,
  *   isRequired(member: string): boolean,
- *   noteGap(member: string, message: string): void,
- *   notePolyfill(member: string): void,
+ *   noteGap(message: string): void,
  *   refuse(member: string, message: string): never,
  *   inICU(locale: string): boolean,
  *   canonical(locale: string): string,
@@ -50,7 +49,7 @@ function getCanonicalLocales(locales = []) {
 }
 
 /** @param {string} member */
-const hasStandIns = (member) => !native.allowsFallbacks || native.isRequired(member);
+const hasStandIns = (member) => native.showsStandIns || native.isRequired(member);
 
 /** @param {string} member */
 const looksComplete = (member) => hasStandIns(member) && !native.isPolyfilled(member);
@@ -62,7 +61,7 @@ const looksComplete = (member) => hasStandIns(member) && !native.isPolyfilled(me
 function supports(member, locale) {
   if (member === "PluralRules") return native.canPluralize(locale);
   if (member === "Collator" ? native.canCollate(locale) : native.canFormat(locale)) return true;
-  if (native.inICU(locale)) native.noteGap(member, `Intl.${member}: unsupported locale "${locale}"`);
+  if (native.inICU(locale)) native.noteGap(`Intl.${member}: unsupported locale "${locale}"`);
   return false;
 }
 
@@ -137,7 +136,7 @@ function service(name, create, bound, methods) {
   /** A locale's extensions and variants may be unsupported although its language is not. @param {string} locale */
   function accepts(locale) {
     try {
-      return !native.allowsFallbacks || locale.length <= "de-DE".length || Boolean(create(locale, undefined));
+      return native.showsStandIns || locale.length <= "de-DE".length || Boolean(create(locale, undefined));
     } catch {
       return false;
     }
@@ -224,7 +223,7 @@ function provide(name) {
 /** @param {string | symbol} name */
 function noteLookup(name) {
   if (typeof name === "string" && !(name in namespace) && missing.includes(name)) {
-    native.noteGap(name, `Intl.${name} is not supported`);
+    native.noteGap(`Intl.${name} is not supported`);
   }
   return name;
 }
@@ -234,12 +233,7 @@ const observed = new Proxy(namespace, {
   getOwnPropertyDescriptor: (target, name) => Reflect.getOwnPropertyDescriptor(target, provide(name)),
   deleteProperty: (target, name) => Reflect.deleteProperty(target, provide(name)),
   has: (target, name) => noteLookup(name) in target,
-  defineProperty(target, name, property) {
-    provide(name);
-    const replacement = property.get ?? property.value;
-    if (name && replacement && replacement !== Reflect.get(target, name)) native.notePolyfill(String(name));
-    return Reflect.defineProperty(target, name, property);
-  },
+  defineProperty: (target, name, property) => Reflect.defineProperty(target, provide(name), property),
 });
 
 module.exports = { Intl: observed, dateTimeFormat, numberFormat, collator, changeCase };

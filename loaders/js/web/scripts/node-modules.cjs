@@ -5,7 +5,7 @@
  * @typedef {{functions?: string[], objects?: string[], constants?: Members}} Exports
  */
 
-/** @type {{allowsFallbacks: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
+/** @type {{showsStandIns: boolean, isBuiltin(name: string): boolean, exportsOf(module: string): Exports}} */
 const native = require("native");
 const { refuse, unsupported } = require("./node-unsupported.cjs");
 
@@ -90,7 +90,7 @@ function complete(name) {
   for (const key of objects.filter((key) => !(key in module))) {
     const inner = `${name}/${key}`;
     const enumerable = native.isBuiltin(inner); // so that copying the module does not throw
-    if (!enumerable && native.allowsFallbacks) continue;
+    if (!enumerable && !native.showsStandIns) continue;
     const get = enumerable ? () => load(inner) : unsupported(`${name}.${key}`);
     Object.defineProperty(module, key, { get, enumerable, configurable: true });
   }
@@ -110,7 +110,7 @@ const isHollow = (name) => !implementations[name] && Object.keys(native.exportsO
  */
 function load(specifier, use) {
   const name = specifier.startsWith("node:") ? specifier.slice("node:".length) : specifier;
-  const mayBeAbsent = use === "optional" && native.allowsFallbacks;
+  const mayBeAbsent = use === "optional" && !native.showsStandIns;
   if (!native.isBuiltin(specifier) || mayBeAbsent && isHollow(name)) {
     const error = new Error(`Cannot find module '${specifier}': it is neither bundled nor provided by cocache`);
     throw Object.assign(error, { code: "MODULE_NOT_FOUND" });

@@ -43,7 +43,7 @@ function describe(tag, options) {
     return e.name;
   }
 }
-// The methods that return lists, such as getCalendars, are absent where fallbacks are allowed.
+// The methods that return lists, such as getCalendars, are absent.
 const members = () =>
   Reflect.ownKeys(Intl.Locale.prototype).map(String).filter((name) => !/^get.*s$/.test(name)).sort().join();
 const supported = (tag) => `${Intl.getCanonicalLocales(tag)} ${Intl.NumberFormat.supportedLocalesOf(tag)}`;

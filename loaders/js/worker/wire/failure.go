@@ -21,7 +21,6 @@ const (
 	displaced
 	other
 	ofNetwork
-	displacedByGap
 )
 
 // failure is an error taken apart.
@@ -45,8 +44,6 @@ func takeApart(err error) failure {
 		return failure{sort: ofSyntax, syntax: *syntax}
 	case errors.As(err, &network):
 		return failure{sort: ofNetwork, text: err.Error()}
-	case errors.Is(err, guest.ErrDisplacedByGap):
-		return failure{sort: displacedByGap}
 	case errors.Is(err, guest.ErrDisplaced):
 		return failure{sort: displaced}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -65,8 +62,6 @@ func (f failure) err() error {
 		return &e
 	case displaced:
 		return guest.ErrDisplaced
-	case displacedByGap:
-		return guest.ErrDisplacedByGap
 	case stopped:
 		return context.Canceled
 	case other:
@@ -84,7 +79,7 @@ func (c *coder) failure(err *error) {
 	}
 	number(c, &f.sort)
 	switch f.sort {
-	case none, stopped, displaced, displacedByGap:
+	case none, stopped, displaced:
 	case ofLoader:
 		c.loaderError(&f.loader)
 	case ofSyntax:

@@ -1,4 +1,3 @@
-"use fallbacks" // some cases expect the error of an unsupported algorithm
 import { bytes, collect, errors, suite } from "../cases.js"
 
 const { subtle } = crypto

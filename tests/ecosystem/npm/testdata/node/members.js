@@ -1,4 +1,3 @@
-"use no fallbacks" // so that typeof finds the members that only throw
 import buffer from "node:buffer"
 import cluster from "node:cluster"
 import { createPrivateKey, createPublicKey, createSecretKey } from "node:crypto"
