@@ -1,8 +1,6 @@
 package web
 
 import (
-	"time"
-
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/js/internal/dateparse"
@@ -41,27 +39,6 @@ func (r *Realm) parseDate(v goja.Value) goja.Value {
 	}
 	text := v.String()
 	if ms, ok := dateparse.Parse(text); ok {
-		return r.rt.ToValue(ms)
-	}
-	return r.parseDateVariant(text)
-}
-
-func (r *Realm) parseDateInEngine(text string) goja.Value {
-	return r.call(r.builtin.Get("Date").ToObject(r.rt).Get("parse"), r.rt.ToValue(text))
-}
-
-// parseDateVariant reads a date that V8 rejects and the engine reads. The engine also finds times in
-// text such as "555-1234", so package dateparse has to confirm its result.
-func (r *Realm) parseDateVariant(text string) goja.Value {
-	engine := r.parseDateInEngine(text)
-	if goja.IsNaN(engine) {
-		return engine
-	}
-	ms, ok := dateparse.ParseVariant(text)
-	t := time.UnixMilli(ms).UTC()
-	// For a text without a zone, the engine uses the process's.
-	local := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.Local)
-	if ok && (engine.ToInteger() == ms || engine.ToInteger() == local.UnixMilli()) {
 		return r.rt.ToValue(ms)
 	}
 	return goja.NaN()

@@ -45,13 +45,10 @@ func TestDatesThatV8Rejects(t *testing.T) {
 	for _, zone := range []*time.Location{time.UTC, time.FixedZone("JST", 9*3600)} {
 		time.Local = zone
 		for line := range strings.Lines(string(table)) {
-			want, text, _ := strings.Cut(strings.TrimSpace(line), " ")
-			if want == "#" {
-				continue
-			}
+			text := strings.TrimSpace(line)
 			for _, parse := range []string{`new Date(text)`, `new Date(Date.parse(text))`} {
-				if got := eval(t, `(text = "`+text+`", `+parse+`.toJSON())`); got != want {
-					t.Errorf("in %s, %s of %q = %s, want %s", zone, parse, text, got, want)
+				if got := eval(t, `(text = "`+text+`", `+parse+`.toJSON())`); got != "null" {
+					t.Errorf("in %s, %s of %q = %s, want an invalid date", zone, parse, text, got)
 				}
 			}
 		}

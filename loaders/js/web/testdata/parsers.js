@@ -62,20 +62,8 @@ const dateLayouts = [
 ];
 const datePieces = [..."0123456789-+:.,/()TZ_é", "::", "\ud800", "24:00", ...spaces, ...zones];
 
-// Known difference: V8 rejects these notations, of which dates.txt has examples.
-const variant = new RegExp([
-  /^\d{4}(-\d\d){1,2}(\+[\d:]+$|-\d\d:\d\d)/, /T[\d:.]+[+-]\d\d$/, /^\d\d?\D\d{4}$/, / - /, /[wce]es?t\b/,
-  /:\d\d(\.\d+)?([a-y(,]|\.\D|\.$)/, /:[\d.]+ +pm/,
-].map((pattern) => pattern.source).join("|"), "i");
-const withoutVariants = (make) => () => {
-  for (;;) {
-    const text = make();
-    if (!Number.isNaN(Date.parse(text)) || !variant.test(text)) return text;
-  }
-};
-const date = withoutVariants(() => damage(pick(dateLayouts).replace(/%(.)/g, (_, field) => dateFields[field]()), datePieces));
-const dateSoup = withoutVariants(() =>
-  repeat(1 + below(9), () => pick(Object.values(dateFields))() + pick([..."    -:+./", ""])).join(""));
+const date = () => damage(pick(dateLayouts).replace(/%(.)/g, (_, field) => dateFields[field]()), datePieces);
+const dateSoup = () => repeat(1 + below(9), () => pick(Object.values(dateFields))() + pick([..."    -:+./", ""])).join("");
 
 const decimal = () => pick(["", "", "-"]) + pick([
   () => below(1000),
