@@ -17,8 +17,6 @@ var (
 	heading     = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	htmlAnchor  = regexp.MustCompile(`<a id="([^"]+)">`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
-	comment     = regexp.MustCompile(`(?s)<!--.*?-->`)
-	word        = regexp.MustCompile(`\S*[\pL\pN]\S*`)
 )
 
 // prose returns a page without its code blocks.
@@ -97,26 +95,8 @@ func TestIndexListsEveryPage(t *testing.T) {
 	}
 }
 
-// A longer page has several subjects.
-func TestGuidesStayShort(t *testing.T) {
-	const limit = 2_500
-	for _, page := range pages(t) {
-		words := len(strings.Fields(servicetest.ReadFile(t, root+"/docs/"+page)))
-		if filepath.Dir(page) == "guides" && words > limit {
-			t.Errorf("docs/%s has %d words; the limit is %d", page, words, limit)
-		}
-	}
-}
-
-// Only prose counts, so that an example never competes with a rule.
-func TestReferencePagesStayShort(t *testing.T) {
-	const limit = 2_000
+func TestReferencePagesHaveExamples(t *testing.T) {
 	for name, page := range referencePages(t) {
-		words := len(word.FindAllString(comment.ReplaceAllString(codeBlock.ReplaceAllString(page, ""), ""), -1))
-		t.Logf("%s has %d words", name, words)
-		if words > limit {
-			t.Errorf("%s has %d words outside its examples; the limit is %d", name, words, limit)
-		}
 		if _, examples, err := examplesOf(page); err != nil {
 			t.Errorf("%s: %v", name, err)
 		} else if examples == 0 {

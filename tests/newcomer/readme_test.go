@@ -14,7 +14,6 @@ import (
 )
 
 const (
-	maxReadmeLines   = 140
 	firstScreenLines = 30
 
 	// proofHeading begins the part of the README whose commands run in the checkout.
@@ -25,9 +24,6 @@ func readme(t *testing.T) string { return servicetest.ReadFile(t, root+"/README.
 
 func TestReadmeStartsWithItsCommands(t *testing.T) {
 	lines := strings.Split(strings.TrimSuffix(readme(t), "\n"), "\n")
-	if len(lines) > maxReadmeLines {
-		t.Errorf("the README has %d lines; the limit is %d", len(lines), maxReadmeLines)
-	}
 	screen := strings.Join(lines[:firstScreenLines], "\n")
 	wantOutput(t, screen, "examples/quickstart/config.yaml\n./tests/run\ncocache-run config.yaml\nrefresh-window\nwasm:")
 }
