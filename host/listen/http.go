@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"runtime"
 
 	"github.com/cocache/cocache/host/internal/serving/place"
 	"github.com/cocache/cocache/host/telemetry/logging"
@@ -34,7 +35,7 @@ func (l *Listener) HTTP(h http.Handler) *http.Server {
 	protocols.SetHTTP1(true)
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(l.config.H2C)
-	return &http.Server{
+	s := &http.Server{
 		Handler:           &patient{next: h, crowd: l.crowd, transfer: l.patience.transfer},
 		Protocols:         &protocols,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams},
@@ -46,6 +47,8 @@ func (l *Listener) HTTP(h http.Handler) *http.Server {
 		ConnContext:       place.With,
 		ErrorLog:          log.New(complaints{logging.Bounded(l.log)}, "", 0),
 	}
+	configureHTTP2(s, runtime.Version())
+	return s
 }
 
 // ownConn returns what Accept has made of a client's connection, without TLS.
