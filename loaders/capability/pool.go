@@ -94,6 +94,9 @@ func (p *pool) newTransport(config *tls.Config, idle time.Duration) *http.Transp
 		p.proxy.configure(t)
 	}
 	t.DialContext = p.tenant.limit(p.traffic.count(t.DialContext, p.filter))
+	if p.proxy != nil && p.proxy.usesTLS {
+		t.DialContext = p.proxy.withTLS(t.DialContext, config)
+	}
 	return t
 }
 
@@ -117,6 +120,11 @@ func (p *pool) acquire() *generation {
 	g.cleartextGRPC = p.newTransport(config, idleTimeout)
 	g.cleartextGRPC.HTTP2, g.cleartextGRPC.Protocols = nil, new(http.Protocols)
 	g.cleartextGRPC.Protocols.SetUnencryptedHTTP2(true)
+	// The HTTP/2 client of Go 1.26.8 repeats any request that an origin resets with PROTOCOL_ERROR,
+	// and passes on conflicting Content-Length headers. That of x/net does neither.
+	for _, t := range []*http.Transport{g.regular, g.shortLived, g.grpc, g.cleartextGRPC} {
+		_ = http2.ConfigureTransport(t) //nolint:staticcheck // it fails only if it is called twice
+	}
 	g.heads = make(headTurns, maxLargeHeads)
 	g.simple = &http1.Client{Dial: g.regular.DialContext, MaxIdle: maxIdleConns, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes, Heads: g.heads}
 	p.current = g

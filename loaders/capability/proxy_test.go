@@ -9,9 +9,13 @@ import (
 	"testing"
 )
 
-// mockProxy answers plain requests itself and connects every tunnel to origin.
 func mockProxy(t *testing.T, origin *httptest.Server) FetchProxy {
-	srv := target(t, func(w http.ResponseWriter, r *http.Request) {
+	return FetchProxy{URL: target(t, proxyHandler(t, origin)).URL, Username: "u", Password: "p"}
+}
+
+// proxyHandler answers plain requests itself and connects every tunnel to origin.
+func proxyHandler(t *testing.T, origin *httptest.Server) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Proxy-Authorization") != "Basic dTpw" {
 			w.WriteHeader(http.StatusProxyAuthRequired)
 			return
@@ -33,8 +37,7 @@ func mockProxy(t *testing.T, origin *httptest.Server) FetchProxy {
 		}
 		go relay(upstream, client)
 		relay(client, upstream)
-	})
-	return FetchProxy{URL: srv.URL, Username: "u", Password: "p"}
+	}
 }
 
 func TestProxy(t *testing.T) {
