@@ -55,6 +55,13 @@ jobs:
           echo /opt/cocache-tests/tools/bin >>"$GITHUB_PATH"
 
       # This job's Go builds the binaries, so it is the one whose standard library matters.
+      # The image's tag follows the patch releases, but may lag behind them.
+      - name: Require Go's latest patch release
+        run: |
+          version=$(go env GOVERSION)
+          series=${version#go}
+          latest=go$(go list -m -f '{{.Version}}' "go@${series%.*}")
+          [ "$version" = "$latest" ] || { echo "The image has $version. Run this job again when it has $latest." && false; }
       - name: Look for known vulnerabilities
         run: CGO_ENABLED=0 go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/... ./runtime/... ./sdk/...
 

@@ -79,7 +79,7 @@ func TestWorkflowPublishesWhatItHasTested(t *testing.T) {
 	files := ` -dist "$PWD/` + artifact.Path + `"`
 	previous := -1
 	for _, text := range []string{
-		"/govulncheck@v", ".ci/packages " + artifact.Path, "actions/upload-artifact@", "./tests/release/install -run TestRelease" + files, ".ci/run guest" + files,
+		"go env GOVERSION", "/govulncheck@v", ".ci/packages " + artifact.Path, "actions/upload-artifact@", "./tests/release/install -run TestRelease" + files, ".ci/run guest" + files,
 	} {
 		index := findStep(t, steps, text)
 		if index < previous {
