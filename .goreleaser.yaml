@@ -24,6 +24,8 @@ archives:
       - { src: THIRD_PARTY_LICENSES, info: *root }
       - { src: README.md, info: *root }
       - { src: CHANGELOG.md, info: *root }
+      - { src: SECURITY.md, info: *root }
+      - { src: docs, info: *root }
       - { src: cocache.service, info: *root }
       - { src: config.yaml, info: *root }
       - { src: completions/*, info: *root }

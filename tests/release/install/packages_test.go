@@ -83,6 +83,7 @@ func testPackages(t *testing.T, r release) {
 			shell := servicetest.Shell{Dir: t.TempDir()}
 			shell.Run(t, "tar", "-xzf", r.path(archive), "--strip-components=1")
 			wantContents(t, shell.Dir, map[string]string{"LICENSE": "Apache License", file: "ocache"})
+			wantWorkingLinks(t, shell.Dir)
 		}
 	})
 	t.Run("crate", func(t *testing.T) { testCrate(t, r.path(cratePackage)) })
@@ -123,7 +124,9 @@ func testArchive(t *testing.T, binary string) {
 		"cocache.service":              "\nExecStart=cocache-run ",
 		"config.yaml":                  "\nnamespaces:",
 		"completions/cocache-run.bash": servicetest.Shell{}.Run(t, binary, "completion", "bash"),
+		"README.md":                    "](docs/guides/quick-start.md)", // the manual needs no network
 	})
+	wantWorkingLinks(t, filepath.Dir(binary))
 	file, err := elf.NewFile(strings.NewReader(servicetest.ReadFile(t, binary)))
 	if err != nil {
 		t.Fatal(err)
