@@ -53,6 +53,7 @@ func documentedProgram(t *testing.T) string {
 }
 
 // taggedRepository commits the working tree in a temporary git repository, and tags the commit with the version.
+// As in a release, the commit's changelog does not call that version unreleased.
 func taggedRepository(t *testing.T) string {
 	git := prereq.Program(t, "git", "install the package git")
 	repository := t.TempDir()
@@ -62,6 +63,10 @@ func taggedRepository(t *testing.T) string {
 	snapshot.Run(t, git, "config", "maintenance.auto", "false")
 	snapshot.Run(t, git, "config", "gc.auto", "0")
 	snapshot.Run(t, git, "--work-tree=.", "add", "--all")
+	edited := servicetest.Shell{Dir: t.TempDir(), Env: snapshot.Env}
+	changelog := servicetest.ReadFile(t, "../../../CHANGELOG.md")
+	servicetest.WriteFile(t, edited.Dir, "CHANGELOG.md", strings.Replace(changelog, version+" (unreleased)", version, 1))
+	edited.Run(t, git, "--work-tree=.", "add", "CHANGELOG.md")
 	snapshot.Run(t, git, "--work-tree=.", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message=Snapshot")
 	snapshot.Run(t, git, "tag", "v"+version)
 	return repository

@@ -87,6 +87,25 @@ func TestPackagesRefuses(t *testing.T) {
 	}
 }
 
+func TestOnlyATagNeedsAReleasedChangelog(t *testing.T) {
+	t.Parallel()
+	needReleaseTools(t)
+	clone := cloneTag(t, taggedRepository(t), "022")
+	servicetest.WriteFile(t, clone.Dir, "CHANGELOG.md", "## "+version+" (unreleased)\n")
+	wantFailure := func(want string) {
+		t.Helper()
+		// TMPDIR is no directory, so a build that passes the checks ends at its first step.
+		cmd := exec.Command("sh", "-c", "TMPDIR=LICENSE .ci/packages dist")
+		cmd.Dir = clone.Dir
+		if output, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(output), want) {
+			t.Errorf("error = %v, output = %q, want %q", err, output, want)
+		}
+	}
+	wantFailure(`remove "(unreleased)"`)
+	clone.Run(t, "git", "tag", "--delete", "v"+version) // as in a run of the workflow by hand
+	wantFailure("mktemp: ")
+}
+
 func needReleaseTools(t *testing.T) {
 	prereq.Linux(t)
 	prereq.Program(t, "goreleaser", "install GoReleaser (conda-forge: goreleaser)")
