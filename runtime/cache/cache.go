@@ -285,9 +285,6 @@ func (c *Cache) view() *Cache { return c }
 // New opens a namespace: it subscribes to its invalidations, waiting a command
 // timeout at most for the confirmation, and learns whether it may publish. A
 // Redis that is away is no error; one that forbids publishing is.
-//
-// Deprecated: Applications should use [github.com/cocache/cocache/runtime/cocache.NewCache].
-// This function remains supported for code that assembles the runtime itself.
 func New(ctx context.Context, o Options) (*Cache, error) {
 	if errs := o.Policy.Validate(); len(errs) > 0 {
 		return nil, fmt.Errorf("open namespace %s: %w", o.Name, errs)

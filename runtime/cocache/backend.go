@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +26,8 @@ type backend struct {
 	regionLog *regionlog.Log // nil without Options.Region
 	feed      feed
 	hasStores atomic.Bool
+
+	tombstoneTTLs sync.Map // from the name of a namespace to a time.Duration
 }
 
 type feed interface {
@@ -40,7 +44,8 @@ func openBackend(ctx context.Context, opts Options) (_ *backend, err error) {
 		return nil, err
 	}
 	if opts.URL == "" {
-		if b.embedded, err = embedded.NewLimited(embedded.Limit{MaxBytes: b.opts.EmbeddedMaxBytes}); err != nil {
+		limit := embedded.Limit{MaxBytes: b.opts.EmbeddedMaxBytes, TombstoneTTL: b.tombstoneTTL}
+		if b.embedded, err = embedded.NewLimited(limit); err != nil {
 			return nil, err
 		}
 		b.redisOpts.Dial = b.embedded.Dial
@@ -75,6 +80,16 @@ func (b *backend) close() {
 	if b.embedded != nil {
 		b.embedded.Close()
 	}
+}
+
+// tombstoneTTL tells the embedded store how long to remember the version of an entry that it evicts.
+func (b *backend) tombstoneTTL(redisKey string) time.Duration {
+	_, rest, _ := strings.Cut(redisKey, "{}")
+	name, _, _ := strings.Cut(rest, ":")
+	if ttl, ok := b.tombstoneTTLs.Load(name); ok {
+		return ttl.(time.Duration)
+	}
+	return 0
 }
 
 // awaitConnection returns the result of the first connection attempt, which takes

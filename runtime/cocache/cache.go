@@ -8,10 +8,12 @@ import (
 
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
+	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
+	"github.com/cocache/cocache/runtime/transaction"
 )
 
-// CacheOptions configures a [Cache]. Every field is optional.
+// CacheOptions configures a [Cache] or a [VersionedCache]. Every field is optional.
 type CacheOptions[V any] struct {
 	// TTL is how long a value is cached, or [Forever]. The default is 10 minutes.
 	// For loaded values it varies by up to 10%, so that they do not expire together.
@@ -52,6 +54,10 @@ type CacheOptions[V any] struct {
 	// "writes", which is the default, only "deletes", or nothing ("off"). Use "deletes" for a cache
 	// that is filled with Put, or the regions keep invalidating each other's values.
 	CrossRegion string
+	// TombstoneTTL is how long a [VersionedCache] remembers the version of an invalidated key.
+	// It must be longer than any value can be delayed, and than LoadTimeout plus 10 seconds.
+	// The default is 24 hours. [NewCache] refuses it.
+	TombstoneTTL time.Duration
 	// Codec is the encoding of values. The default is [JSON].
 	Codec Codec
 	// Local limits the in-process tier.
@@ -72,6 +78,7 @@ type CircuitBreaker struct {
 type Cache[V any] struct {
 	reader[V]
 	cache *cache.Cache
+	codec valueCodec[V]
 }
 
 // NewCache opens the cache with the given name, which must be unique within client
@@ -87,13 +94,33 @@ func NewCache[V any](ctx context.Context, client *Client, name string,
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %q: %w", name, err)
 	}
+	if opts.TombstoneTTL != 0 {
+		return nil, fmt.Errorf("open namespace %q: TombstoneTTL requires NewVersionedCache", name)
+	}
+	o, err := opts.untyped(client, name, newLoader(codec, load, opts.LoadMany))
+	if err != nil {
+		return nil, err
+	}
+	c, err := openNamespace(ctx, client, o, func(ns *l1.Namespace, o cache.Options) (*cache.Cache, error) {
+		o.L1 = ns
+		return cache.New(ctx, o)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &Cache[V]{reader[V]{client, c, codec}, c, codec}, nil
+}
+
+// untyped returns the runtime's options for the cache with the given name.
+func (opts *CacheOptions[V]) untyped(client *Client, name string, load loader.Loader) (cache.Options, error) {
 	sharing, err := client.backend.sharing(name, opts.CrossRegion)
 	if err != nil {
-		return nil, fmt.Errorf("open namespace %q: %w", name, err)
+		return cache.Options{}, fmt.Errorf("open namespace %q: %w", name, err)
 	}
-	o := cache.Options{Name: name, Region: sharing, Loader: newLoader(codec, load, opts.LoadMany), Policy: policy.Policy{
+	return cache.Options{Name: name, Region: sharing, Loader: load, Policy: policy.Policy{
 		TTL:                  opts.TTL,
 		AbsentTTL:            opts.NotFoundTTL,
+		TombstoneTTL:         opts.TombstoneTTL,
 		RefreshWindow:        opts.RefreshWindow,
 		StaleWhileRevalidate: opts.StaleWhileRevalidate,
 		StaleIfError:         opts.StaleIfError,
@@ -102,15 +129,7 @@ func NewCache[V any](ctx context.Context, client *Client, name string,
 			SoftTimeout: opts.SoftTimeout, MaxBackoff: opts.MaxBackoff, CircuitBreaker: policy.CircuitBreaker(opts.CircuitBreaker)},
 		Codec: policy.Codec(opts.Codec),
 		Local: opts.Local.policy(),
-	}}
-	c, err := openNamespace(ctx, client, o, func(ns *l1.Namespace, o cache.Options) (*cache.Cache, error) {
-		o.L1 = ns
-		return cache.New(ctx, o) //nolint:staticcheck // deprecated in favor of this wrapper
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &Cache[V]{reader[V]{client, c, codec}, c}, nil
+	}}, nil
 }
 
 // Get returns the value of key, [ErrNotFound], or the loader's error. Concurrent
@@ -146,26 +165,13 @@ func (c *Cache[V]) Put(ctx context.Context, key string, value V) error {
 // until it succeeds or the client closes. Meanwhile, other processes may serve the
 // old values.
 func (c *Cache[V]) Invalidate(ctx context.Context, keys ...string) error {
-	if c.client.closed.Load() {
-		return ErrClosed
-	}
-	var failed keyErrors
-	for i, outcome := range c.cache.InvalidateAll(ctx, keys) {
-		if outcome.Err != nil {
-			failed.add(keys[i], writeError(outcome.Err))
-		}
-	}
-	return failed.err()
+	return c.client.invalidate(ctx, keyNoun, keys, c.cache.InvalidateAll)
 }
 
 // InvalidateAll invalidates every key of the cache. That takes effect at once. It then waits for a
 // scan of the whole Redis database, which frees the entries. It fails if Redis is unavailable.
 func (c *Cache[V]) InvalidateAll(ctx context.Context) error {
-	if c.client.closed.Load() {
-		return ErrClosed
-	}
-	_, err := c.cache.InvalidateEverything(ctx)
-	return writeError(err)
+	return c.client.invalidateAll(ctx, c.cache.InvalidateEverything)
 }
 
-func (c *Cache[V]) untyped() *cache.Cache { return c.cache }
+func (c *Cache[V]) untyped() transaction.Invalidator { return c.cache }

@@ -5,10 +5,13 @@
 // and a lease lets one of them load a missing key while the others wait. Only
 // [Cache.GetMany] does not wait, and loads such a key too.
 //
-// Call [Open] once, then create namespaces with [NewCache], [NewStore] and
-// [NewSets]. Processes that use the same namespace name must agree on its type and
-// [Codec]. Keys are limited to 4 KiB and encoded values to 8 MiB. All methods are
-// safe for concurrent use.
+// Call [Open] once, then create namespaces with [NewCache], [NewStore], [NewSets],
+// [NewVersionedCache] and [NewVersionedStore]. Processes that use the same namespace
+// name must agree on its type and [Codec]. Keys are limited to 4 KiB and encoded values
+// to 8 MiB. All methods are safe for concurrent use.
+//
+// This package is the whole API for embedding cocache. Apart from the loader SDKs
+// below sdk/, the module's other packages may change in any release.
 package cocache
 
 import (
@@ -109,6 +112,7 @@ func openNamespace[S cache.Space](ctx context.Context, c *Client, o cache.Option
 			return space, fmt.Errorf("open namespace %s: %w", o.Name, err)
 		}
 	}
+	b.tombstoneTTLs.Store(o.Name, o.Policy.WithDefaults().TombstoneTTL)
 	o.Node, o.Feed, o.Logger = entry.NewNodeID(), b.feed, b.opts.Logger
 	o.Group = &c.group
 	return open(b.redis.Namespace(o.Name, o.Node), o)

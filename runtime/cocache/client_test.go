@@ -59,18 +59,22 @@ func TestClientsShareRedis(t *testing.T) {
 	}
 }
 
-// startTLS starts Redis with the loopback certificate of package httptest.
 func startTLS(t *testing.T) cocache.Options {
+	certFile, keyFile, config := loopbackCertificate(t)
+	return cocache.Options{URL: "rediss://" + redistest.StartTLSCluster(t, certFile, keyFile), TLS: config}
+}
+
+// loopbackCertificate returns the certificate of package httptest, and a configuration that trusts it.
+func loopbackCertificate(t *testing.T) (certFile, keyFile string, config *tls.Config) {
 	server := httptest.NewTLSServer(nil)
 	server.Close()
 	write := func(kind string, der []byte) string {
 		return servicetest.WriteFile(t, t.TempDir(), "tls.pem", string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
 	}
 	key := must(x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey))
-	address := redistest.StartTLSCluster(t, write("CERTIFICATE", server.Certificate().Raw), write("PRIVATE KEY", key))
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
-	return cocache.Options{URL: "rediss://" + address, TLS: &tls.Config{RootCAs: roots}}
+	return write("CERTIFICATE", server.Certificate().Raw), write("PRIVATE KEY", key), &tls.Config{RootCAs: roots}
 }
 
 func TestURL(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 
 	"github.com/cocache/cocache/internal/valuesyntax"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 // Codec selects how values are encoded in Redis. It corresponds to the codec
@@ -46,7 +47,7 @@ func newValueCodec[V any](c Codec) (valueCodec[V], error) {
 	return valueCodec[V]{}, fmt.Errorf("unknown codec %q; use JSON, Msgpack, String or Raw", c)
 }
 
-// unmarshalMsgpack keeps the library's recursion within the stack. Releases before 0.8.0 stored values of any depth.
+// unmarshalMsgpack keeps the library's recursion within the stack. A stored value may have any depth.
 func unmarshalMsgpack(data []byte, to any) error {
 	if len(data) > valuesyntax.MaxDepth { // each level takes a byte
 		if err := valuesyntax.CheckMsgpack(data); err != nil {
@@ -82,3 +83,13 @@ func (c valueCodec[V]) decode(data string) (V, error) {
 	}
 	return value, nil
 }
+
+func (c valueCodec[V]) encodeResult(value V, found bool) (loader.Result, error) {
+	if !found {
+		return loader.Result{Status: loader.Absent}, nil
+	}
+	data, err := c.encode(value)
+	return loader.Result{Value: data}, err
+}
+
+func (c valueCodec[V]) decodeEntry(data string, _ uint64) (V, error) { return c.decode(data) }

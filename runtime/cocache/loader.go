@@ -7,9 +7,14 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
+// encoder turns what a typed loader returned into the runtime's result. found is false for a missing key.
+type encoder[V any] interface {
+	encodeResult(value V, found bool) (loader.Result, error)
+}
+
 // newLoader adapts typed functions, either of which may be nil, to the runtime's
 // loader interfaces.
-func newLoader[V any](codec valueCodec[V], load func(context.Context, string) (V, error),
+func newLoader[V any](codec encoder[V], load func(context.Context, string) (V, error),
 	loadMany func(context.Context, []string) (map[string]V, error)) loader.Loader {
 	switch {
 	case loadMany != nil:
@@ -21,7 +26,7 @@ func newLoader[V any](codec valueCodec[V], load func(context.Context, string) (V
 }
 
 type singleLoader[V any] struct {
-	codec valueCodec[V]
+	codec encoder[V]
 	load  func(context.Context, string) (V, error)
 }
 
@@ -40,11 +45,9 @@ func (l singleLoader[V]) Load(ctx context.Context, req loader.Request) (loader.R
 }
 
 func (l singleLoader[V]) result(value V, found bool, tags []string) (loader.Result, error) {
-	if !found {
-		return loader.Result{Status: loader.Absent, Tags: tags}, nil
-	}
-	data, err := l.codec.encode(value)
-	return loader.Result{Value: data, Tags: tags}, err
+	result, err := l.codec.encodeResult(value, found)
+	result.Tags = tags
+	return result, err
 }
 
 type batchLoader[V any] struct {

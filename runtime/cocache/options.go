@@ -26,10 +26,14 @@ const (
 type Options struct {
 	// URL names a standalone server or any node of a cluster, in the form
 	// redis[s]://[user:password@]host[:port][/db]. Errors and logs omit the password.
+	// With Sentinel, the host is the name of the master, as in redis://:password@mymaster/2.
 	//
 	// If URL is empty, data is kept in an embedded store. It is not shared with other
 	// clients and is lost on Close.
 	URL string
+	// Sentinel, if set, makes the client ask sentinels for the primary, and follow a failover.
+	// The credentials in URL are only for the primary. TLS applies to the sentinels too.
+	Sentinel *SentinelOptions
 	// TLS enables TLS with custom settings, such as a private CA or a client
 	// certificate. If it is nil, a rediss:// URL uses the system's root certificates.
 	TLS *tls.Config
@@ -85,7 +89,7 @@ func (o Options) validate() error {
 	case o.URL == "" && (o.TLS != nil || o.ShardedPubSub):
 		return errors.New("TLS and ShardedPubSub require a URL")
 	}
-	return o.validateRegion()
+	return cmp.Or(o.validateSentinel(), o.validateRegion())
 }
 
 func (o Options) withDefaults() Options {
@@ -114,7 +118,12 @@ func (o Options) redisOptions() (l1.Options, error) {
 	if o.ShardedPubSub {
 		r.Mode, r.Sharded = l1.Cluster, true
 	}
-	return r, nil
+	if o.Sentinel != nil {
+		r.Mode, r.Addresses = l1.Sentinel, slices.Clone(o.Sentinel.Addresses)
+		r.Sentinels = l1.Sentinels{Username: o.Sentinel.Username, Password: o.Sentinel.Password}
+		r.Sentinels.Master, err = masterName(o.URL)
+	}
+	return r, err
 }
 
 // LocalOptions limits what one namespace keeps in process memory.

@@ -7,14 +7,5 @@ import "context"
 // not wait for a scan of Redis. A prefix is text, not a pattern. An empty one is an error; use
 // [Cache.InvalidateAll] instead.
 func (c *Cache[V]) InvalidatePrefixes(ctx context.Context, prefixes ...string) error {
-	if c.client.closed.Load() {
-		return ErrClosed
-	}
-	failed := keyErrors{noun: "prefix", nouns: "prefixes"}
-	for i, outcome := range c.cache.InvalidatePrefixes(ctx, prefixes) {
-		if outcome.Err != nil {
-			failed.add(prefixes[i], writeError(outcome.Err))
-		}
-	}
-	return failed.err()
+	return c.client.invalidate(ctx, prefixNoun, prefixes, c.cache.InvalidatePrefixes)
 }

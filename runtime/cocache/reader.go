@@ -9,11 +9,16 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 )
 
+// decoder turns the data and the version of an entry into what a read returns.
+type decoder[V any] interface {
+	decodeEntry(data string, version uint64) (V, error)
+}
+
 // reader implements the typed reads of caches and stores.
 type reader[V any] struct {
-	client *Client
-	source cache.Reader
-	codec  valueCodec[V]
+	client  *Client
+	source  cache.Reader
+	decoder decoder[V]
 }
 
 func (r *reader[V]) get(ctx context.Context, key string) (value V, err error) {
@@ -30,7 +35,7 @@ func (r *reader[V]) get(ctx context.Context, key string) (value V, err error) {
 	if found.Kind != cache.Value {
 		return value, ErrNotFound
 	}
-	return r.codec.decode(found.Value)
+	return r.decoder.decodeEntry(found.Value, found.Version)
 }
 
 func (r *reader[V]) getMany(ctx context.Context, keys []string) (map[string]V, error) {
@@ -38,7 +43,7 @@ func (r *reader[V]) getMany(ctx context.Context, keys []string) (map[string]V, e
 		return nil, ErrClosed
 	}
 	values := make(map[string]V, len(keys))
-	var failed keyErrors
+	failed := keyErrors{noun: keyNoun}
 	for batch := range slices.Chunk(keys, r.source.Policy().Limits.MaxBatchKeys) {
 		for i, item := range r.source.GetAll(ctx, batch) {
 			key, found, err := batch[i], item.Lookup, item.Err
@@ -49,7 +54,7 @@ func (r *reader[V]) getMany(ctx context.Context, keys []string) (map[string]V, e
 				found, err = found.Content(policy.Raw)
 			}
 			if err == nil && found.Kind == cache.Value {
-				values[key], err = r.codec.decode(found.Value)
+				values[key], err = r.decoder.decodeEntry(found.Value, found.Version)
 			}
 			if err != nil {
 				delete(values, key)

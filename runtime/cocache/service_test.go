@@ -1,6 +1,7 @@
 package cocache_test
 
 import (
+	"context"
 	"net/http"
 	"testing"
 
@@ -17,6 +18,8 @@ namespaces:
   counter: { type: cache }
   texts: { type: store, codec: string }
   roles: { type: set-store }
+  prices: { type: versioned-cache }
+  events: { type: versioned-store }
 `
 
 func TestSharesDataWithService(t *testing.T) {
@@ -52,4 +55,28 @@ func TestSharesDataWithService(t *testing.T) {
 	roles := must(cocache.NewSets(ctx, client, "roles", nil))
 	must(roles.Add(ctx, "k", "admin"))
 	wantEqual(t, do("GET", "roles/sets/k/members/admin", "").Status, http.StatusNoContent)
+
+	prices := must(cocache.NewVersionedCache[string](ctx, client, "prices", nil, nil))
+	events := must(cocache.NewVersionedStore[string](ctx, client, "events", nil))
+	for name, program := range map[string]struct {
+		get    func(context.Context, string) (versioned, error)
+		put    func(context.Context, string, string, uint64) error
+		remove func(context.Context, string, uint64) error
+	}{"prices": {prices.Get, prices.Put, prices.InvalidateOlder}, "events": {events.Get, events.Put, events.Delete}} {
+		path := name + "/keys/k"
+		wantError(t, program.put(ctx, "k", "row 4", 4), nil)
+		wantEqual(t, must(program.get(ctx, "k")), row(4))
+		got := do("GET", path, "")
+		wantEqual(t, got.Body+" "+got.Header.Get("Cocache-Version"), `"row 4" 4`)
+		wantEqual(t, do("PUT", path, `"row 3"`, "Cocache-Version: 3").Status, http.StatusConflict)
+		wantEqual(t, do("PUT", path, `"row 5"`, "Cocache-Version: 5").Status, http.StatusNoContent)
+		servicetest.Eventually(t, "the program sees version 5", func() bool { return must(program.get(ctx, "k")) == row(5) })
+		wantError(t, program.put(ctx, "k", "row 5", 5), nil) // both sides have stored the same bytes
+
+		wantError(t, program.remove(ctx, "k", 7), nil)
+		servicetest.Eventually(t, "the service drops version 5", func() bool { return do("GET", path, "").Status == http.StatusNotFound })
+		wantEqual(t, do("PUT", path, `"row 6"`, "Cocache-Version: 6").Status, http.StatusConflict)
+		wantEqual(t, do("DELETE", path, "", "Cocache-Version: 9").Status, http.StatusNoContent)
+		wantError(t, program.put(ctx, "k", "row 8", 8), cocache.ErrNotNewer)
+	}
 }

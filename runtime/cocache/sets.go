@@ -39,7 +39,7 @@ func NewSets(ctx context.Context, client *Client, name string, opts *SetsOptions
 		if client.backend.embedded != nil {
 			sets.Whole = math.MaxInt32 // read sets of any size in one step
 		}
-		return store.NewSets(ctx, sets, o) //nolint:staticcheck // deprecated in favor of this wrapper
+		return store.NewSets(ctx, sets, o)
 	})
 	if err != nil {
 		return nil, err

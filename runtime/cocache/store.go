@@ -15,14 +15,21 @@ import (
 	"github.com/cocache/cocache/runtime/store"
 )
 
-// StoreOptions configures a [Store]. Every field is optional.
+// StoreOptions configures a [Store] or a [VersionedStore]. Every field is optional.
 type StoreOptions struct {
 	// TTL is how long a value is kept after its last write. The default is [Forever].
 	TTL time.Duration
+	// TombstoneTTL is how long a [VersionedStore] remembers the version of a deletion. It must
+	// be longer than any write can be delayed. The default is 24 hours. [NewStore] refuses it.
+	TombstoneTTL time.Duration
 	// Codec is the encoding of values. The default is [JSON].
 	Codec Codec
 	// Local limits the in-process tier.
 	Local LocalOptions
+}
+
+func (opts *StoreOptions) policy(t policy.Type) policy.Policy {
+	return policy.Policy{Type: t, TTL: opts.TTL, TombstoneTTL: opts.TombstoneTTL, Codec: policy.Codec(opts.Codec), Local: opts.Local.policy()}
 }
 
 // Store holds values of type V whose only copy is in Redis, so it is as durable as
@@ -31,6 +38,7 @@ type StoreOptions struct {
 type Store[V any] struct {
 	reader[V]
 	store *store.Store
+	codec valueCodec[V]
 }
 
 // NewStore opens a store. The name follows the rules of [NewCache]. opts may be nil.
@@ -44,14 +52,17 @@ func NewStore[V any](ctx context.Context, client *Client, name string, opts *Sto
 	if err != nil {
 		return nil, fmt.Errorf("open namespace %q: %w", name, err)
 	}
-	p := policy.Policy{Type: policy.Store, TTL: opts.TTL, Codec: policy.Codec(opts.Codec), Local: opts.Local.policy()}
+	if opts.TombstoneTTL != 0 {
+		return nil, fmt.Errorf("open namespace %q: TombstoneTTL requires NewVersionedStore", name)
+	}
+	p := opts.policy(policy.Store)
 	s, err := openNamespace(ctx, client, cache.Options{Name: name, Policy: p}, func(ns *l1.Namespace, o cache.Options) (*store.Store, error) {
-		return store.New(ctx, ns, o) //nolint:staticcheck // deprecated in favor of this wrapper
+		return store.New(ctx, ns, o)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &Store[V]{reader[V]{client, s, codec}, s}, nil
+	return &Store[V]{reader[V]{client, s, codec}, s, codec}, nil
 }
 
 // Get returns the value of key, or [ErrNotFound]. A failure to read Redis is never

@@ -71,7 +71,7 @@ func (c *Cache[V]) PutTagged(ctx context.Context, key string, value V, tags []st
 // on those keys. It has the guarantees of Invalidate, also for running loads, and its cost
 // does not depend on the number of keys. It requires CacheOptions.Tags.
 func (c *Cache[V]) InvalidateTags(ctx context.Context, tags ...string) error {
-	return c.changeTags(ctx, tags, c.cache.InvalidateTags)
+	return c.client.invalidate(ctx, tagNoun, tags, c.cache.InvalidateTags)
 }
 
 // ExpireTags makes every value that has one of the tags expire now, and the values that depend
@@ -81,18 +81,5 @@ func (c *Cache[V]) InvalidateTags(ctx context.Context, tags ...string) error {
 //
 // Use InvalidateTags for data that was deleted, or that readers may no longer see.
 func (c *Cache[V]) ExpireTags(ctx context.Context, tags ...string) error {
-	return c.changeTags(ctx, tags, c.cache.ExpireTags)
-}
-
-func (c *Cache[V]) changeTags(ctx context.Context, tags []string, change func(context.Context, []string) []cache.Invalidation) error {
-	if c.client.closed.Load() {
-		return ErrClosed
-	}
-	failed := keyErrors{noun: "tag", nouns: "tags"}
-	for i, outcome := range change(ctx, tags) {
-		if outcome.Err != nil {
-			failed.add(tags[i], writeError(outcome.Err))
-		}
-	}
-	return failed.err()
+	return c.client.invalidate(ctx, tagNoun, tags, c.cache.ExpireTags)
 }

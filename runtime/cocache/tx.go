@@ -6,12 +6,13 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/transaction"
 )
 
-// AnyCache is a *[Cache] of any value type.
-type AnyCache interface{ untyped() *cache.Cache }
+// AnyCache is a *[Cache] or a *[VersionedCache] of any value type.
+type AnyCache interface {
+	untyped() transaction.Invalidator
+}
 
 // Tx is a SQL transaction that invalidates keys after it commits. Invalidating any
 // earlier would let a concurrent reader cache the old row again. If the process
@@ -25,7 +26,7 @@ type Tx struct {
 
 // Begin starts a transaction like [sql.DB.BeginTx].
 func Begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*Tx, error) {
-	tx, err := transaction.Begin(ctx, db, opts) //nolint:staticcheck // deprecated in favor of this wrapper
+	tx, err := transaction.Begin(ctx, db, opts)
 	if err != nil {
 		return nil, err
 	}

@@ -38,9 +38,6 @@ type Sets struct {
 }
 
 // NewSets opens a namespace as cache.New does; in takes the place of Options.L1.
-//
-// Deprecated: Applications should use [github.com/cocache/cocache/runtime/cocache.NewSets].
-// This function remains supported for code that assembles the runtime itself.
 func NewSets(ctx context.Context, in SetsL1, o cache.Options) (*Sets, error) {
 	o.Policy.Codec = policy.Raw
 	c, err := open(ctx, in, policy.SetStore, o)

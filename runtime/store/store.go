@@ -59,9 +59,6 @@ type Store struct {
 }
 
 // New opens a namespace as cache.New does; in takes the place of Options.L1.
-//
-// Deprecated: Applications should use [github.com/cocache/cocache/runtime/cocache.NewStore].
-// This function remains supported for code that assembles the runtime itself.
 func New(ctx context.Context, in L1, o cache.Options) (*Store, error) {
 	c, err := open(ctx, in, policy.Store, o)
 	if err != nil {

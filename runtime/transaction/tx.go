@@ -17,9 +17,6 @@ type Tx struct {
 }
 
 // Begin is db.BeginTx. Invalidations get the values of ctx too, but not its end.
-//
-// Deprecated: Applications should use [github.com/cocache/cocache/runtime/cocache.Begin].
-// This function remains supported for code that assembles the runtime itself.
 func Begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*Tx, error) {
 	tx, err := db.BeginTx(ctx, opts)
 	if err != nil {
