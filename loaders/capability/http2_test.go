@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"runtime"
 	"strings"
@@ -90,19 +91,14 @@ func TestResetPostIsRepeatedOnlyIfRefused(t *testing.T) {
 	}
 }
 
-// This test shows when the pool can use the HTTP/2 client of net/http again. It fails only with the
-// toolchain of go.mod, so that the suite still passes for someone who has a newer Go.
+// This test shows when the pool can use the HTTP/2 client of net/http again.
 func TestGoStillRepeatsAResetPost(t *testing.T) {
 	origin, requests := resettingOrigin(t, http2.ErrCodeProtocol)
 	if resp, err := origin.Client().Post(origin.URL, "text/plain", strings.NewReader("order")); err == nil {
 		_ = resp.Body.Close()
 	}
-	mod, err := os.ReadFile("../../go.mod")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if requests.Load() != 2 && bytes.Contains(mod, []byte("\ntoolchain "+runtime.Version()+"\n")) {
-		t.Errorf("%s is repaired; require it in the go line of go.mod, and delete the call of http2.ConfigureTransport", runtime.Version())
+	if requests.Load() == 1 {
+		reportRepairedGo(t, "the call of http2.ConfigureTransport")
 	}
 }
 
@@ -177,4 +173,31 @@ func TestHTTPSProxyThatOffersHTTP2(t *testing.T) {
 		misnamed := FetchConfig{Proxy: FetchProxy{URL: "https://localhost:" + port}, TLS: c.TLS}
 		_ = mustFail(t, localFetcher(t, misnamed, plain), FetchRequest{URL: plain.URL}, "not localhost")
 	})
+}
+
+// This test shows when net/http can encrypt the connection to the proxy again.
+func TestGoStillOffersHTTP2ToAProxy(t *testing.T) {
+	origin := startHTTP2(t, http.HandlerFunc(echo))
+	proxy, err := url.Parse(startHTTP2(t, proxyHandler(t, origin)).URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy.User = url.UserPassword("u", "p")
+	client := origin.Client()
+	client.Transport.(*http.Transport).Proxy = http.ProxyURL(proxy)
+	if resp, err := client.Get(origin.URL); err == nil {
+		_ = resp.Body.Close()
+		reportRepairedGo(t, "proxy.withTLS")
+	}
+}
+
+// reportRepairedGo fails only with the toolchain of go.mod, so that the suite still passes for someone who has a newer Go.
+func reportRepairedGo(t *testing.T, workaround string) {
+	mod, err := os.ReadFile("../../go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if bytes.Contains(mod, []byte("\ntoolchain "+runtime.Version()+"\n")) {
+		t.Errorf("%s is repaired; require it in the go line of go.mod, and delete %s", runtime.Version(), workaround)
+	}
 }
