@@ -70,3 +70,6 @@ func TimeTopLevel(ctx context.Context, l Loader, delay func(pid int)) (time.Dura
 	}
 	return l.(*single).timeTopLevel(ctx)
 }
+
+// OnAttempt makes an idle loader call f whenever the time of an attempt begins.
+func OnAttempt(l Loader, f func()) { l.(*single).attemptBegan = func(*timeLimit) { f() } }
