@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -84,13 +83,9 @@ func newID() string {
 func clusterPorts(t testing.TB, n int) (ports []int) {
 	t.Helper()
 	for len(ports) < n {
-		port := FreePort(t)
-		bus, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port+busOffset))
-		if err != nil {
-			continue
+		if port := FreePort(t); tryBind(port+busOffset) == nil {
+			ports = append(ports, port)
 		}
-		bus.Close()
-		ports = append(ports, port)
 	}
 	return ports
 }

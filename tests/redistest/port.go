@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"syscall"
 	"testing"
 )
 
@@ -32,15 +33,29 @@ func FreePort(t testing.TB) int {
 
 // reserve binds the UDP port of the same number, which serves as a lock between processes.
 func reserve(t testing.TB, port int) error {
-	address := "127.0.0.1:" + strconv.Itoa(port)
-	lock, err := net.ListenPacket("udp", address)
+	lock, err := net.ListenPacket("udp", "127.0.0.1:"+strconv.Itoa(port))
 	if err != nil {
 		return err
 	}
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
+	if err := tryBind(port); err != nil {
 		return errors.Join(err, lock.Close())
 	}
 	t.Cleanup(func() { _ = lock.Close() })
-	return listener.Close()
+	return nil
+}
+
+// tryBind fails if a TCP port is in use. It must not listen: a child process that starts meanwhile would keep
+// the listener open until its exec, so that a test would take it for its server and then get a reset.
+func tryBind(port int) error {
+	syscall.ForkLock.RLock() // no child gets a copy of the socket
+	defer syscall.ForkLock.RUnlock()
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(
+		syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1), // as servers do
+		syscall.Bind(fd, &syscall.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}),
+		syscall.Close(fd),
+	)
 }
