@@ -157,8 +157,7 @@ func testImage(t *testing.T) {
 		case r := <-slow:
 			t.Fatalf("the slow load has ended early, with %d %s", r.Status, r.Body)
 		}
-		run(t, "systemd-run", "podman", "stop", c.name) // in the background
-		operator.writeUntilClosed(t)
+		operator.writeUntilClosed(t, func() { run(t, "systemd-run", "podman", "stop", c.name) }) // which returns at once
 		close(proceed)
 		expect(t, "the load that was running when the listener closed", (<-slow).Body, "the origin has /slow")
 		expect(t, "the exit code", run(t, "podman", "wait", c.name), "0")

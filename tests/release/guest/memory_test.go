@@ -93,19 +93,26 @@ func testGreedyTenant(t *testing.T, admin client) {
 }
 
 // readGreedily has each namespace's module hold 60 MiB in eight calls, and run an endless one. Endless calls
-// alone might end one after the other, and so never need their memory together.
+// alone might end one after the other, and so never need their memory together. Refusing them all is no way to stay within the limit.
 func readGreedily(t *testing.T, greedy client, namespaces ...string) {
 	forbidKills(t)
 	var readers sync.WaitGroup
 	var responses tally
 	for _, namespace := range namespaces {
 		for _, key := range append(slices.Repeat([]string{"60-3000"}, 8), endless) {
-			readers.Go(func() { responses.add(greedy.send("GET "+namespace+"/keys/"+newKey(key), "")) })
+			readers.Go(func() {
+				r := greedy.send("GET "+namespace+"/keys/"+newKey(key), "")
+				responses.add(r)
+				if succeeded(r) && (key == endless || r.Body != "done") {
+					t.Errorf("the key %s has the value %.100q", key, r.Body)
+				}
+			})
 		}
 	}
 	readers.Wait()
 	t.Logf("by status, the greedy modules got %v", responses.counts)
 	expect(t, "requests without a response", responses.counts[0], 0)
+	expect(t, "a correct call has succeeded", responses.hasSuccess(), true)
 	responses.expectLimit(t)
 }
 
@@ -161,7 +168,7 @@ func readCorrectModules(t *testing.T, _ container) {
 type attack struct {
 	tenants int
 	files   []string // which the namespaces have in turn
-	deploys bool     // the tenants deploy them again meanwhile
+	deploys bool     // the tenants deploy them again meanwhile, and the attack lasts until one has succeeded
 }
 
 func (a attack) run(t *testing.T, c container) {
@@ -174,7 +181,7 @@ func (a attack) run(t *testing.T, c container) {
 	fill(t)
 	quiet.must(t, hit, "")
 
-	ctx, stop := context.WithTimeout(t.Context(), attackTime)
+	ctx, stop := context.WithTimeout(t.Context(), patience)
 	defer stop()
 	var clients sync.WaitGroup
 	var attacks, deployments, misses tally
@@ -196,12 +203,16 @@ func (a attack) run(t *testing.T, c container) {
 			})
 		}
 	}
-	for !t.Failed() && wait.Sleep(ctx, time.Second) {
+	end := time.Now().Add(attackTime)
+	lacksDeployment := func() bool { return a.deploys && !deployments.hasSuccess() }
+	for (time.Now().Before(end) || lacksDeployment()) && !t.Failed() && wait.Sleep(ctx, time.Second) {
 		expect(t, "the quiet tenant's hit", quiet.send(hit, "").Body, "done")
 		// Whether these meet their timeout depends on the speed of the emulation.
 		misses.add(quiet.send("GET n0/keys/"+newKey("1-0"), ""))
 		misses.add(quiet.send("GET n1/keys/"+newKey("1-0"), ""))
 	}
+	expect(t, "the attack has ended before any deployment succeeded", lacksDeployment(), false)
+	stop()
 	clients.Wait()
 	t.Logf("by status, the greedy tenants' reads got %v, their deployments %v, and the quiet tenant's misses %v",
 		attacks.counts, deployments.counts, misses.counts)
@@ -233,6 +244,12 @@ func (c *tally) add(r servicetest.Response) {
 		c.counts = map[int]int{}
 	}
 	c.counts[r.Status]++
+}
+
+func (c *tally) hasSuccess() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.counts[http.StatusOK]+c.counts[http.StatusCreated] > 0
 }
 
 func (c *tally) expectLimit(t *testing.T) {

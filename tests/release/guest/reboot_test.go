@@ -25,8 +25,7 @@ func testReboot(t *testing.T) {
 	stopping, stop := signal.NotifyContext(t.Context(), syscall.SIGTERM)
 	defer stop()
 	servicetest.WriteFile(t, ".", beforeReboot, "") // if this boot ends early, the next one fails
-	run(t, "systemctl", "reboot")
-	lastWritten := app.writeUntilClosed(t)
+	lastWritten := app.writeUntilClosed(t, func() { run(t, "systemctl", "reboot") })
 	<-stopping.Done()              // systemd stops the tests after the service
 	signal.Ignore(syscall.SIGTERM) // so do the commands, which systemd would stop too
 	expect(t, "the result of the stop", property(t, "Result"), "success")

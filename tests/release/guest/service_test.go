@@ -138,13 +138,25 @@ func isTooLate(r servicetest.Response) bool {
 	return r.Status == 0 || r.Status == http.StatusServiceUnavailable && strings.Contains(r.Body, `"code":"draining"`)
 }
 
-// writeUntilClosed writes to the store "notes" and invalidates in the cache "module", until the listener closes.
-// All those requests must succeed, and some must have been sent during the drain. It returns the last key that was written.
-func (c client) writeUntilClosed(t *testing.T) (last string) {
+const (
+	// shutdownDelay is that of both shipped configurations.
+	shutdownDelay = 5 * time.Second
+	// shutdownSlack is how much their supervisors allow beyond shutdown.delay and shutdown.timeout.
+	shutdownSlack = 10 * time.Second
+)
+
+// writeUntilClosed calls stop. It then writes to the store "notes" and invalidates in the cache "module", until the listener
+// closes. All those requests must succeed, and the drain must last for shutdown.delay. It returns the last key that was written.
+func (c client) writeUntilClosed(t *testing.T, stop func()) (last string) {
 	t.Helper()
+	// A slow guest only moves these times apart, so it cannot fail a drain of the right length.
+	beforeDrain := time.Now()
+	var inDrain, stillOpen time.Time
 	duringDrain := 0
-	for {
+	for stop(); ; {
+		asked := time.Now()
 		isDraining, key := !c.isReady(), newKey("note")
+		sent := time.Now()
 		write := c.send("PUT notes/keys/"+key, "true")
 		invalidation := c.send("DELETE module/keys/1-0-any", "")
 		if isTooLate(write) || isTooLate(invalidation) {
@@ -155,13 +167,20 @@ func (c client) writeUntilClosed(t *testing.T) (last string) {
 			return last
 		}
 		last = key
-		if isDraining {
-			duringDrain++
+		if !isDraining {
+			beforeDrain, duringDrain = asked, 0
+			continue
 		}
+		if duringDrain == 0 {
+			inDrain = sent
+		}
+		stillOpen = sent
+		duringDrain++
 	}
-	t.Logf("%d writes and invalidations succeeded during the drain", duringDrain)
-	if duringDrain == 0 {
-		t.Error("the service must keep serving for shutdown.delay")
+	atLeast, atMost := stillOpen.Sub(inDrain), time.Since(beforeDrain)
+	t.Logf("the drain lasted between %v and %v, and %d writes and invalidations succeeded during it", atLeast, atMost, duringDrain)
+	if duringDrain == 0 || atMost < shutdownDelay || atLeast > shutdownDelay+shutdownSlack {
+		t.Errorf("the service must keep serving for the shutdown.delay of %v, and then close its listeners", shutdownDelay)
 	}
 	return last
 }
