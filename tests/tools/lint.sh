@@ -1,14 +1,34 @@
 # shellcheck shell=bash
 # The lint suite. tests/run sources this file and provides check, fail and need.
 
-# Files that this commit had predate the linters and are exempt. It stays fixed when a release is added.
-baseline=0c2fb024177e35dbc69323fb39d13de06c7a62f9
+# The files in this list predate golangci-lint and ESLint. A moved file keeps its line, with the new path.
+exempt=tests/tools/lint-exempt.txt
 npm_bin=tests/tools/node_modules/.bin
 
-# added PATHSPEC... lists the files that the baseline did not have, committed or not.
-added() {
-  git diff --name-only --find-renames --diff-filter=A "$baseline" -- "$@"
-  git ls-files --others --exclude-standard -- "$@"
+# linted PATHSPEC... lists the files that are not exempt, committed or not.
+linted() {
+  git ls-files --cached --others --exclude-standard -- "$@" | grep -v -x -F -f "$exempt" -f <(git ls-files --deleted)
+}
+
+lint_exempt_files_exist() {
+  local file missing=''
+  while read -r file; do
+    [ -f "$file" ] || missing+=$file$'\n'
+  done <"$exempt"
+  [ -z "$missing" ] || { printf 'Correct or remove these paths in %s:\n%s' "$exempt" "$missing" && false; }
+}
+
+# lint_exempt_list_never_grows compares lengths, because a move changes paths.
+lint_exempt_list_never_grows() {
+  local commit count earlier
+  count=$(grep -c . "$exempt")
+  for commit in $(git log --format=%h --diff-filter=AM -- "$exempt"); do
+    earlier=$(git show "$commit:$exempt" | grep -c .)
+    if [ "$count" -gt "$earlier" ]; then
+      echo "$exempt has $count files, but had $earlier in $commit. Remove the added ones, and fix their findings."
+      return 1
+    fi
+  done
 }
 
 lint_format() {
@@ -18,9 +38,9 @@ lint_format() {
 }
 
 # lint_go MODULE_DIR runs the standard linters. They analyze whole packages, so an
-# exclusion rule drops the findings in files that are not new.
+# exclusion rule drops the findings in exempt files.
 lint_go() (
-  new=$(added '*.go' | sed 's/\./[.]/g' | paste -s -d '|' -)
+  files=$(linted '*.go' | sed 's/\./[.]/g' | paste -s -d '|' -)
   dir=$(mktemp -d) || exit
   trap 'rm -rf "$dir"' EXIT
   cat >"$dir/golangci.yaml" <<CONFIG
@@ -30,13 +50,13 @@ issues: { max-issues-per-linter: 0, max-same-issues: 0 }
 linters:
   default: standard
   exclusions:
-    rules: [{ path-except: '^($new)\$', text: . }]
+    rules: [{ path-except: '^($files)\$', text: . }]
 CONFIG
   cd "$1" && GOGC=${GOGC:-300} golangci-lint run --config "$dir/golangci.yaml" ./...
 )
 
-# lint_scripts runs tsc on every project, and ESLint on new scripts. A new script
-# outside testdata must belong to a project.
+# lint_scripts runs tsc on every project, and ESLint on the scripts that are not exempt. Such a
+# script outside testdata must belong to a project.
 lint_scripts() {
   local project script checked='' scripts=()
   for project in $(git ls-files --cached --others --exclude-standard '*tsconfig.json'); do
@@ -48,7 +68,7 @@ lint_scripts() {
     if [[ $script != */testdata/* && $checked != *"/$script"$'\n'* ]]; then
       fail "$script is not type-checked: include it in a tsconfig.json" </dev/null
     fi
-  done < <(added '*.'{js,cjs,mjs,ts} ':!*.'{gen,min}.js)
+  done < <(linted '*.'{js,cjs,mjs,ts} ':!*.'{gen,min}.js)
   [ ${#scripts[@]} -eq 0 ] || check "$npm_bin/eslint" --config tests/tools/eslint.config.js --max-warnings 0 "${scripts[@]}"
 }
 
@@ -63,7 +83,9 @@ fi
 if need "actionlint: install the version in tests/tools/environment.yaml" command -v actionlint; then
   check actionlint .github/workflows/*.yaml
 fi
-if need "git history: use a full clone, or run git fetch --unshallow" git cat-file -e "$baseline"; then
+check lint_exempt_files_exist
+if need "git history: use a full clone, or run git fetch --unshallow" test "$(git rev-parse --is-shallow-repository)" = false; then
+  check lint_exempt_list_never_grows
   if need "golangci-lint: install the version in tests/tools/environment.yaml" command -v golangci-lint; then
     check lint_go .
     check lint_go tests/bench
