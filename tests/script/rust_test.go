@@ -95,16 +95,18 @@ func TestRustBuildScript(t *testing.T) {
 		./build.sh; says key 'flag true, WASI true, debug false'; test ! -e target`)
 }
 
-// The current Rust has only the target that this release's template uses.
 func TestReleasedRustProjectBuildsAfterUpdate(t *testing.T) {
 	t.Parallel()
 	requireCurrentRust(t)
 	runRust(t, unoptimized+`
-		release=`+released.Version("0.5.0").Source(t)+`
+		release=`+released.Last().Source(t)+`
 		export PATH=$COCACHE_TEST_CURRENT_RUST:$PATH
 		cp -R $release/host/author/templates/rust/. $release/sdk/rust/cocache.rs $testdata/released.rs .; chmod -R u+w .
-		sed -i s/PROJECT_NAME/users/ Cargo.toml loader.test.yaml; echo 'pub mod released;' >>loader.rs
+		sed -i s/PROJECT_NAME/users/ Cargo.toml loader.test.yaml
+		sed -i s/wasm32-wasip1/wasm32-unknown-unknown/ .cargo/config.toml # the current Rust has only that target
 		sh build.sh
 		cocache-run loader update | grep cocache.rs
-		sh build.sh; cocache-run loader test`)
+		sh build.sh; cocache-run loader test
+		sed -i '/^default = /d' Cargo.toml; echo 'pub mod released;' >>loader.rs
+		sh build.sh`)
 }

@@ -31,7 +31,7 @@ func TestTemplates(t *testing.T) {
 			b := newProject(t, name)
 			b.run(t, "cocache-run loader test && cocache-run validate --offline config.yaml")
 			b.run(t, `grep -q '^  users:' config.yaml && ! grep -rIE 'greetings|PROJECT_NAME' --exclude-dir=node_modules --exclude-dir=target .`)
-			// A module without request options must run on older releases.
+			// A module without request options imports none of their functions.
 			b.run(t, `! test -f loader.wasm || { cocache-run loader check loader.wasm >report && grep 'cocache\.fetch' report &&
 				! grep -E 'cocache\.(fetch_with|trailers|details)' report; }`)
 			switch name {

@@ -1,10 +1,10 @@
 package purge
 
 import (
+	"os"
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/tests/support/released"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -26,7 +26,7 @@ func TestFleet(t *testing.T) {
 		{"recreated during an outage", "standalone", recreatedDuringAnOutage},
 		{"log of a namespace without deployments", "standalone", logIsNotInherited},
 		{"removed from only one instance", "standalone", removedFromOneInstance},
-		{"upgrade", "standalone", upgradeKeepsDeployments},
+		{"deployments without recorded names", "standalone", unrecordedNamesKeepDeployments},
 		{"purge after removal", "standalone cluster embedded", purgeAfterRemoval},
 		{"purge while served", "standalone", purgeWhileServed},
 		{"purge needs the right token and name", "embedded", purgeRefusals},
@@ -146,16 +146,24 @@ func removedFromOneInstance(t *testing.T, f *fleet) {
 	f.start(t, billing("changed")).wantCode("deployed")
 }
 
-func upgradeKeepsDeployments(t *testing.T, f *fleet) {
-	a := &instance{f.Add(t, 1, f.withNamespaces(billing("old")))[0], t, f}
-	a.Binary = released.Version("0.2.0").Binary(t) // the last release that records no names
-	a.Start(t)
+// The oldest stored deployments have no list of names, in Redis or on disk.
+func unrecordedNamesKeepDeployments(t *testing.T, f *fleet) {
+	a := f.start(t, billing("old"))
 	a.deploy()
+	a.awaitDiskCopy()
 	a.Stop()
+	keys, files := f.keys(t, "!namespaces"), a.files(".namespaces-v1.json")
+	if len(keys) != 1 || len(files) != 1 {
+		t.Fatalf("the lists of names are %q and %q, want one key and one file", keys, files)
+	}
+	f.Redis.Servers[0].Do(t, "DEL", keys[0])
+	if err := os.Remove(files[0]); err != nil {
+		t.Fatal(err)
+	}
+
 	b := f.start(t, billing("old"))
 	b.wantCode("deployed")
 	b.reload("")
-	a.Binary = f.Binary
 	a.Start(t)
 	a.wantCode("deployed")
 }

@@ -104,15 +104,15 @@ func upgradeWhileRedisIsDown(in *installation) {
 }
 
 func upgradeFromThePolicyParallel(in *installation) {
-	in.helm("install", "cocache", filepath.Join(released.Version("0.4.0").Source(in), "examples/deploy/chart"),
-		"--set", "image.tag=old")
+	in.helm("install", "cocache", filepath.Join(released.Last().Source(in), "examples/deploy/chart"),
+		"--set", "image.tag=old,minReadySeconds=2,podManagementPolicy=Parallel")
 	in.await("old", "old")
 	in.breakFirstPod()
 	volumes := in.kubectl("get", "pvc", "-o", "jsonpath={..uid}")
 	config := in.kubectl("get", "configmap", "cocache", "-o", "yaml")
 
 	// --reuse-values leaves out the defaults of all values that the released chart lacks.
-	const values = "image.tag=new,config.tenants.idle-timeout=1m"
+	const values = "image.tag=new,podManagementPolicy=OrderedReady,config.tenants.idle-timeout=1m"
 	refusal, err := in.try("helm", "-n", in.namespace, "upgrade", "cocache", chart, "--reuse-values", "--set", values)
 	if err == nil || in.kubectl("get", "configmap", "cocache", "-o", "yaml") != config {
 		in.Fatalf("want a refusal that changes nothing; got %v:\n%s", err, refusal)

@@ -21,10 +21,10 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// knownCPUCap is a fraction of what each of the slow inputs took in 0.7.0, and several times what any needs.
+// knownCPUCap is a fraction of what each of the slow inputs takes without its limit, and several times what any needs.
 const knownCPUCap = 3 * time.Second
 
-// knownInput has ended or exhausted 0.7.0. No sample leaves it out.
+// knownInput is an input that has ended or exhausted the service. No sample leaves it out.
 type knownInput struct {
 	name, definition string
 	prepare          func(t *testing.T, s *service) // may be nil

@@ -18,7 +18,7 @@ import (
 
 var (
 	binaryPath = flag.String("binary", "", "the absolute path of a cocache-run to test instead of the working tree")
-	release    = flag.String("release", "", "a release to test instead of the working tree, such as 0.7.0")
+	release    = flag.String("release", "", "a release to test instead of the working tree, such as 0.8.0")
 )
 
 const (

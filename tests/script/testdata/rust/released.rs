@@ -1,4 +1,4 @@
-//! Uses of the SDK that release 0.5.0 accepted, and that a more general conversion could break.
+//! Uses of the SDK without the feature display-errors, which a more general conversion could break.
 use crate::cocache::{self, Error, Request, Response};
 use std::fmt::{self, Display, Formatter};
 use std::sync::Mutex;
