@@ -8,8 +8,10 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cocache/cocache/loaders/wasm/gate"
+	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
 )
 
@@ -58,5 +60,32 @@ func TestGateOutputIsReused(t *testing.T) {
 		if openAbsent(t, NewLibrary(root), 1); readGated(dir) == nil {
 			t.Error("a damaged file was not replaced")
 		}
+	}
+}
+
+// An earlier gate's machine code can compute wrong values. Here, the code of another module stands for it.
+func TestCodeOfAnEarlierGateIsNotUsed(t *testing.T) {
+	const withoutWorkarounds = "f9d9ab2db47e98c4" // of 0.8.0
+	ttlAfter := func(version string) time.Duration {
+		root := t.TempDir()
+		place := func(version string, module []byte) string {
+			key := append(fmt.Appendln(nil, engineVersion(), version, gate.Options{}), module...)
+			return filepath.Join(root, fmt.Sprintf("%x", sha256.Sum256(key)))
+		}
+		openAbsent(t, NewLibrary(root), 1)
+		if err := os.Rename(place(gateVersion, absentFor(1)), place(version, absentFor(2))); err != nil {
+			t.Fatal(err)
+		}
+		r, err := mustOpen(t, Spec{Module: absentFor(2), Library: NewLibrary(root), Capabilities: quiet()}).Load(t.Context(), loader.Request{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r.TTL
+	}
+	if ttl := ttlAfter(gateVersion); ttl != time.Millisecond {
+		t.Errorf("the TTL is %v, so the current gate's code was not used", ttl)
+	}
+	if ttl := ttlAfter(withoutWorkarounds); ttl != 2*time.Millisecond {
+		t.Errorf("the TTL is %v, so the earlier gate's code was used", ttl)
 	}
 }

@@ -3,6 +3,7 @@ package gate
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // function is one function while it is written anew. Its body stands in a block
@@ -23,8 +24,8 @@ type function struct {
 	lines    []sourceLine
 	meter
 	flow
-
-	hasScratch bool // it needs scratchLocals
+	basicBlock basicBlock
+	scratch    scratch
 }
 
 // block is an open block of the guest.
@@ -125,6 +126,7 @@ func (f *function) instruction(i *instruction) {
 		l.address = uint32(len(f.code))
 		f.lines = append(f.lines, l)
 	}
+	f.splitBefore(i)
 	switch i.op {
 	case opBlock:
 		f.open(i)
@@ -143,8 +145,14 @@ func (f *function) instruction(i *instruction) {
 	case opBr, opBrIf, opBrTable, opReturn:
 		f.pay()
 		f.branch(i)
-	case opCall, opRefFunc:
+	case opCall:
+		f.copyArguments(f.m.calledType(i).Params)
+		fallthrough
+	case opRefFunc:
 		i.a = f.m.renumbered(f.r, i.a)
+		f.code.add(i)
+	case opCallIndirect:
+		f.copyArguments(slices.Concat(f.m.calledType(i).Params, i32s(1))) // with the index into the table
 		f.code.add(i)
 	case opMemoryFill:
 		f.code.with(opCall, f.m.own(helpFill))
@@ -153,18 +161,8 @@ func (f *function) instruction(i *instruction) {
 	case opMemoryInit, opTableInit, opTableCopy, opTableGrow, opTableFill:
 		f.code.with(opCall, f.m.own(helpBulk))
 		f.code.add(i)
-	case opI32RemS:
-		f.remainder(i32Ops, opI32DivS)
-	case opI32RemU:
-		f.remainder(i32Ops, opI32DivU)
-	case opI64RemS:
-		f.remainder(i64Ops, opI64DivS)
-	case opI64RemU:
-		f.remainder(i64Ops, opI64DivU)
-	case opI32Const:
-		f.constant32(i)
 	default:
-		f.code.add(i)
+		f.compute(i)
 	}
 }
 

@@ -38,6 +38,9 @@ type meter struct {
 	// loops how deep loops are nested, carried the values that calls, blocks and
 	// branches take along, results what calls leave beyond one result each.
 	total, vectors, branches, labels, loops, carried, results int
+	// copies is how many values copyValue has added. They count toward the frame, but toward no limit
+	// of the module: one that was deployed must still pass.
+	copies int
 }
 
 // charge is an amount in the code that is still being added to.
@@ -80,14 +83,20 @@ func (f *function) count(i *instruction) {
 
 // passed counts the values of a call.
 func (f *function) passed(i *instruction) {
-	t := Signature{}
-	if i.op == opCallIndirect {
-		t = f.m.types[i.a]
-	} else if int(i.a) < len(f.m.imports)+len(f.m.functions) {
-		t = f.m.typeOf(i.a)
-	}
+	t := f.m.calledType(i)
 	f.carried += len(t.Params) + len(t.Results)
 	f.results += max(0, len(t.Results)-1)
+}
+
+// calledType is the type of a call. It is empty for an unknown function, which renumbered refuses.
+func (m *module) calledType(i *instruction) Signature {
+	switch {
+	case i.op == opCallIndirect:
+		return m.types[i.a]
+	case int(i.a) < len(m.imports)+len(m.functions):
+		return m.typeOf(i.a)
+	}
+	return Signature{}
 }
 
 // pay ends a run and sees that it is paid.
@@ -139,7 +148,7 @@ func (f *function) writeCharges() {
 // call a place, and an instruction makes one value at most, but for calls.
 func (f *function) frame() int64 {
 	values := int64(f.locals) + int64(len(f.signature.Results)) + int64(f.results)
-	return 64 + 8*values + 4*int64(f.total) + 8*int64(f.vectors)
+	return 64 + 8*values + 4*int64(f.total) + 8*int64(f.vectors) + 16*int64(f.copies)
 }
 
 // metered is the whole function: its locals and the counter, what is paid on
@@ -148,8 +157,8 @@ func (f *function) metered() []byte {
 	f.writeCharges()
 	entry := f.charges[0].amount
 	own := []byte{1, typeI32} // the counter
-	if f.hasScratch {
-		own = append(own, scratchLocals...)
+	for _, t := range f.scratch.types {
+		own = append(own, 1, t)
 	}
 	out := code(binary.AppendUvarint(nil, uint64(f.groups+len(own)/2))) // each group is a count and a type
 	out = append(append(out, f.declared...), own...)

@@ -23,6 +23,7 @@ const (
 	opCall         opcode = 0x10
 	opCallIndirect opcode = 0x11
 	opSelect       opcode = 0x1b
+	opSelectTyped  opcode = 0x1c
 	opLocalGet     opcode = 0x20
 	opLocalSet     opcode = 0x21
 	opLocalTee     opcode = 0x22
@@ -36,13 +37,19 @@ const (
 	opI64Const     opcode = 0x42
 	opF32Const     opcode = 0x43
 	opF64Const     opcode = 0x44
+	opI32Eqz       opcode = 0x45
 	opI32Eq        opcode = 0x46
+	opI32LtS       opcode = 0x48
 	opI32LtU       opcode = 0x49
 	opI32GtU       opcode = 0x4b
 	opI32GeS       opcode = 0x4e
 	opI32GeU       opcode = 0x4f
 	opI64Eq        opcode = 0x51
+	opI64LtS       opcode = 0x53
 	opI64LeU       opcode = 0x58
+	opI64GeU       opcode = 0x5a
+	opI32Clz       opcode = 0x67
+	opI32Ctz       opcode = 0x68
 	opI32Add       opcode = 0x6a
 	opI32Sub       opcode = 0x6b
 	opI32Mul       opcode = 0x6c
@@ -53,6 +60,8 @@ const (
 	opI32And       opcode = 0x71
 	opI32Or        opcode = 0x72
 	opI32ShrU      opcode = 0x76
+	opI64Clz       opcode = 0x79
+	opI64Ctz       opcode = 0x7a
 	opI64Add       opcode = 0x7c
 	opI64Sub       opcode = 0x7d
 	opI64Mul       opcode = 0x7e
@@ -60,10 +69,21 @@ const (
 	opI64DivU      opcode = 0x80
 	opI64RemS      opcode = 0x81
 	opI64RemU      opcode = 0x82
+	opI64And       opcode = 0x83
+	opI64Or        opcode = 0x84
 	opI64Shl       opcode = 0x86
+	opF32Copysign  opcode = 0x98
+	opF64Copysign  opcode = 0xa6
 	opI64ExtendU   opcode = 0xad
 	opRefNull      opcode = 0xd0
 	opRefFunc      opcode = 0xd2
+
+	opF32ConvertI64U    opcode = 0xb5
+	opF64ConvertI64U    opcode = 0xba
+	opI32ReinterpretF32 opcode = 0xbc
+	opI64ReinterpretF64 opcode = 0xbd
+	opF32ReinterpretI32 opcode = 0xbe
+	opF64ReinterpretI64 opcode = 0xbf
 
 	opMemoryInit opcode = prefixMisc<<8 | 0x08
 	opDataDrop   opcode = prefixMisc<<8 | 0x09
@@ -76,7 +96,10 @@ const (
 	opTableSize  opcode = prefixMisc<<8 | 0x10
 	opTableFill  opcode = prefixMisc<<8 | 0x11
 
-	opV128Const opcode = prefixVector<<8 | 0x0c
+	opV128Const    opcode = prefixVector<<8 | 0x0c
+	opI8x16Shuffle opcode = prefixVector<<8 | 0x0d
+	opV128Or       opcode = prefixVector<<8 | 0x50
+	opI64x2Bitmask opcode = prefixVector<<8 | 0xc4
 )
 
 // shape says what follows an opcode.

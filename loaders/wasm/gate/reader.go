@@ -38,6 +38,14 @@ func (r *reader) byte() byte {
 	return r.data[r.at-1]
 }
 
+// peek returns the next byte without reading it, or 0 at the end.
+func (r *reader) peek() byte {
+	if r.left() == 0 {
+		return 0
+	}
+	return r.data[r.at]
+}
+
 // bytes are the next n, not copied.
 func (r *reader) bytes(n int) []byte {
 	if n > r.left() {
