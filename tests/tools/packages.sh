@@ -31,7 +31,7 @@ is_raced() {
   case $2 in
   tests/ecosystem/frameworks | tests/sim | tests/sim/*) [ "$1" = race-all ] ;;
   tests/e2e/routes | tests/robustness/failover | tests/robustness/fuzz | tests/robustness/peers | tests/robustness/soak) ;;
-  tests/e2e/* | tests/ecosystem/* | tests/release/* | tests/robustness/* | tests/support/failures) false ;;
+  tests/differential/* | tests/e2e/* | tests/ecosystem/* | tests/release/* | tests/robustness/* | tests/support/failures) false ;;
   tests/arch | tests/bounds | tests/cluster | tests/manual | tests/mutation) false ;;
   tests/neighbours | tests/newcomer | tests/sandbox | tests/script | tests/smoke) false ;;
   host/admin/web | host/config | host/config/document | loaders/wasm/gate) false ;;
