@@ -185,7 +185,7 @@ func (a attack) run(t *testing.T, c container) {
 	defer stop()
 	var clients sync.WaitGroup
 	var attacks, deployments, misses tally
-	for _, tenant := range greedy {
+	for number, tenant := range greedy {
 		for i := range namespacesPerTenant * max(8/a.tenants, 2) {
 			clients.Go(func() {
 				for c.isRunning() && wait.Sleep(ctx, time.Second) {
@@ -196,7 +196,8 @@ func (a attack) run(t *testing.T, c container) {
 		if a.deploys {
 			clients.Go(func() {
 				for i := 0; c.isRunning() && wait.Sleep(ctx, time.Second); i++ {
-					file, query := a.files[i%len(a.files)], []string{"?try=" + endless + "-0", ""}[i/2%2]
+					// A trial can outlast the attack, so every other tenant begins without one.
+					file, query := a.files[i%len(a.files)], []string{"?try=" + endless + "-0", ""}[(number+i/2)%2]
 					request := fmt.Sprintf("POST n%d/deployments%s", i%namespacesPerTenant, query)
 					deployments.add(tenant.send(request, servicetest.ReadFile(t, file), contentTypes[file]))
 				}
