@@ -1,8 +1,6 @@
 package guest
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -17,22 +15,13 @@ import (
 	"github.com/cocache/cocache/loaders/js/internal/featuretest"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
+	"github.com/cocache/cocache/loaders/js/internal/workaround"
 	"github.com/cocache/cocache/loaders/js/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
 // maxSource bounds a script: neither compiler can be interrupted.
 const maxSource = 4 << 20
-
-// The script becomes the body of a function, so that its top level is not the
-// global one and a plain `function load` can be found.
-const (
-	head = "(function (exports, module) {"
-	tail = ";return {" + plainFunctions + "};\n})"
-
-	plainFunctions = `load: typeof load === "function" ? load : undefined, ` +
-		`loadAll: typeof loadAll === "function" ? loadAll : undefined`
-)
 
 // Program is a compiled script. It holds no script state and may be used by many
 // calls at once.
@@ -68,13 +57,27 @@ func Compile(name string, source []byte) (*Program, error) {
 	if err := checkNesting(nesting.Engine, name, source); err != nil {
 		return nil, err
 	}
-	code, mapping, err := translate(name, source, language)
+	in := input{name: name, source: source, language: language}
+	program, err := in.compile()
+	switch {
+	case errors.Is(err, featuretest.ErrReference):
+		in.lowered = nullishSyntax
+	case errors.Is(err, workaround.ErrOptionalChain):
+		in.lowered = []string{"optional-chain"}
+	default:
+		return program, err
+	}
+	return in.compile()
+}
+
+func (in input) compile() (*Program, error) {
+	code, mapping, err := in.translate()
 	if err != nil {
 		return nil, err
 	}
 	platform := web.NewPlatformFor(code) // first, because it configures the regular expression engine
-	platform.ShowsStandIns = expectsStandIns(source)
-	main, err := compileCode(name, code, mapping, platform)
+	platform.ShowsStandIns = expectsStandIns(in.source)
+	main, err := compileCode(in.name, code, mapping, platform)
 	if err != nil {
 		return nil, err
 	}
@@ -95,23 +98,6 @@ func checkNesting(limits nesting.Limits, name string, source []byte) error {
 	return nil
 }
 
-// translate checks a script's imports and transforms it. For the common case, a module that
-// cannot have imports, it skips the bundler, which takes as long as the transformation.
-func translate(name string, source []byte, language api.Loader) (code string, mapping []byte, err error) {
-	const moduleMarker = "__toCommonJS" // esbuild emits this helper only for ES modules
-	mentions := func(word string) bool { return bytes.Contains(source, []byte(word)) }
-	if mentions("export ") && !mentions("import") && !mentions("from") && !mentions(moduleMarker) {
-		if code, mapping, err := transform(name, source, language, true); err == nil && strings.Contains(code, moduleMarker) {
-			return code, mapping, nil
-		}
-	}
-	module, err := refuseImports(name, source, language)
-	if err != nil {
-		return "", nil, err
-	}
-	return transform(name, source, language, module)
-}
-
 // languageOf goes by the extension. What an inline script is called has none, though the
 // namespace in it may have a point: "eu.users (inline)".
 func languageOf(name string) (api.Loader, error) {
@@ -129,89 +115,6 @@ func languageOf(name string) (api.Loader, error) {
 	default:
 		return api.LoaderNone, fmt.Errorf("compile %s: the file extension must be .ts, .mts, .tsx, .js, .mjs or .jsx, not %s", name, ext)
 	}
-}
-
-// refuseImports lets the bundler look for imports and fails at the first one.
-// Only it knows which imports TypeScript erases; what it builds is dropped,
-// since bundling would rename and remove. It reports whether the script is an
-// ES module, whose code is strict.
-func refuseImports(name string, source []byte, language api.Loader) (module bool, err error) {
-	refuse := api.Plugin{Name: "one-file", Setup: func(b api.PluginBuild) {
-		b.OnResolve(api.OnResolveOptions{Filter: ".*"}, func(a api.OnResolveArgs) (api.OnResolveResult, error) {
-			switch a.Kind {
-			case api.ResolveJSImportStatement, api.ResolveJSDynamicImport:
-				if strings.HasPrefix(a.Path, "cloudflare:") {
-					return api.OnResolveResult{}, cloudflareError(a.Path)
-				}
-				return api.OnResolveResult{}, importError(a.Path)
-			}
-			return api.OnResolveResult{Path: a.Path, External: true}, nil
-		})
-	}}
-	r := api.Build(api.BuildOptions{
-		Stdin:  &api.StdinOptions{Contents: string(source), Sourcefile: name, Loader: language},
-		Bundle: true, Write: false, LogLevel: api.LogLevelSilent, Plugins: []api.Plugin{refuse}, Format: api.FormatESModule,
-		Target: api.ESNext, TsconfigRaw: "{}", Platform: api.PlatformNeutral, Metafile: true,
-	})
-	for _, m := range r.Errors {
-		// Other errors are found again, with better words, by transform.
-		if m.PluginName != "" {
-			return false, syntaxError(name, m)
-		}
-	}
-	var meta struct {
-		Inputs map[string]struct{ Format string }
-	}
-	if len(r.Errors) == 0 {
-		if err := json.Unmarshal([]byte(r.Metafile), &meta); err != nil {
-			return false, fmt.Errorf("compile %s: decode the compiler's metafile: %w", name, err)
-		}
-	}
-	for _, input := range meta.Inputs {
-		module = module || input.Format == "esm"
-	}
-	return module, nil
-}
-
-// transform lowers a script to the syntax that goja supports. Positions follow the script's
-// inline source map if that is usable.
-func transform(name string, source []byte, language api.Loader, module bool) (code string, mapping []byte, err error) {
-	code, mapping, err = lower(name, string(source), language, module)
-	if bytes.Contains(source, []byte("sourceMappingURL=")) && (err != nil || emptyMappings().Match(mapping)) {
-		return lower(name, string(source)+ignoreInputMap, language, module)
-	}
-	return code, mapping, err
-}
-
-func lower(name, source string, language api.Loader, module bool) (string, []byte, error) {
-	banner := head
-	if module {
-		banner += `"use strict";`
-	}
-	options := api.TransformOptions{
-		Loader: language, Sourcefile: name, Format: api.FormatCommonJS, Platform: api.PlatformNeutral, Target: api.ES2017,
-		// A lowered pattern would be compiled each time it is evaluated.
-		Supported:   map[string]bool{"bigint": true, "regexp-unicode-property-escapes": true, "dynamic-import": false},
-		TreeShaking: api.TreeShakingFalse, LegalComments: api.LegalCommentsNone, Charset: api.CharsetUTF8,
-		LogLevel: api.LogLevelSilent, Banner: banner, Footer: tail, TsconfigRaw: "{}",
-		Sourcemap: api.SourceMapExternal, SourcesContent: api.SourcesContentExclude,
-	}
-	r := api.Transform(source, options)
-	if usesTopLevelAwait(r.Errors) {
-		r = transformAsync(source, options)
-	}
-	if len(r.Errors) > 0 {
-		return "", nil, syntaxError(name, r.Errors[0])
-	}
-	return addAsyncPrototypes(fixAsyncGenerators(rejectDynamicImports(withoutHelpers(string(r.Code))))), r.Map, nil
-}
-
-func syntaxError(name string, m api.Message) error {
-	e := &SyntaxError{File: name, Line: 1, Column: 1, Message: loader.Clean(m.Text)}
-	if m.Location != nil {
-		e.Line, e.Column = m.Location.Line, m.Location.Column+1
-	}
-	return e
 }
 
 // parseCode parses transformed code. It never opens a source map that the script names.
@@ -241,10 +144,12 @@ func compileCode(name, code string, mapping []byte, platform *web.Platform) (*go
 	}
 	hideNameHelper(tree, code)
 	surrogates.RewriteLiterals(tree)
-	featuretest.Rewrite(tree, platform.HiddenStandIns(code))
+	if err := featuretest.Rewrite(tree, platform.HiddenStandIns(code)); err != nil {
+		return nil, fmt.Errorf("compile %s: %w", name, err)
+	}
 	nameMissingImports(tree)
-	if err := fixNewTarget(tree); err != nil {
-		return nil, engineError(name, err)
+	if err := workaround.Tree(tree); err != nil {
+		return nil, fmt.Errorf("compile %s: %w", name, err)
 	}
 	program, err := goja.CompileAST(tree, false)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // TestHelpersAreKnown: with another version of the compiler they may have other
 // texts, and would be left in.
 func TestHelpersAreKnown(t *testing.T) {
-	code, _, err := transform("a.js", []byte("export default 1\nexport const x = 1"), api.LoaderJS, true)
+	code, _, err := input{name: "a.js", source: []byte("export default 1\nexport const x = 1"), language: api.LoaderJS}.transform(true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,7 +19,7 @@ func TestHelpersAreKnown(t *testing.T) {
 			t.Errorf("%s is still there:\n%s", h.name, code)
 		}
 	}
-	code, _, err = transform("a.js", []byte("export let __hasOwnProp = 1, a = {...b}"), api.LoaderJS, true)
+	code, _, err = input{name: "a.js", source: []byte("export const a = () => import(b)"), language: api.LoaderJS}.transform(true)
 	if err != nil || !strings.Contains(code, "Object.prototype.hasOwnProperty") {
 		t.Errorf("a helper in use is gone: %v\n%s", err, code)
 	}

@@ -16,9 +16,12 @@ import (
 // nameHelper matches the helper's text, also in a minified bundle.
 var nameHelper = lazy.Regexp(`^\([\w$]+, [\w$]+\) => [\w$]+\([\w$]+, "name", \{ value(?:: [\w$]+)?, configurable: true \}\)$`)
 
+// nameHelperText is a part of it, unless the code is minified.
+const nameHelperText = `, "name", { value`
+
 // hideNameHelper removes those effects from the tree of code.
 func hideNameHelper(tree *ast.Program, code string) {
-	if !strings.Contains(code, `, "name", { value`) {
+	if !strings.Contains(code, nameHelperText) {
 		return
 	}
 	helper, scope := findNameHelper(tree)
@@ -89,6 +92,8 @@ func namedValue(node any) (value *ast.Expression, variable string) {
 		return &n.Right, ""
 	case *ast.PropertyKeyed:
 		return &n.Value, ""
+	case *ast.FieldDefinition:
+		return &n.Initializer, ""
 	case *ast.ExpressionStatement:
 		return &n.Expression, ""
 	}

@@ -30,14 +30,13 @@ var alternatives = map[string]string{
 	"__dirname":      "; a loader has no files, so import the data",
 	"document":       "; if a package's build for browsers needs it, pass it a document from linkedom",
 	"XMLHttpRequest": "; use fetch",
-	"global":         "; use globalThis",
 	"window":         "; use globalThis",
 }
 
 // workersGlobals are those that workerd has and cocache lacks, apart from Intl's members and the classes of its events.
 // WebAssembly is left out, because packages usually only try it.
 var workersGlobals = strings.Fields(`Atomics Cache CacheStorage CloseEvent EventSource FixedLengthStream HTMLRewriter
-	IdentityTransformStream PerformanceObserver SharedArrayBuffer WebSocketPair dispatchEvent global scheduler`)
+	IdentityTransformStream PerformanceObserver SharedArrayBuffer WebSocketPair dispatchEvent scheduler`)
 
 // missingMember returns the name of an expression such as `Intl.Segmenter`, which is then treated
 // like a global variable.
@@ -63,7 +62,7 @@ func UndefinedGlobals(name string, source []byte) ([]string, error) {
 	if err := CheckNesting(name, source); err != nil {
 		return nil, err
 	}
-	code, mapping, err := transform(name, source, language, false)
+	code, mapping, err := input{name: name, source: source, language: language, lowered: nullishSyntax}.transform(false)
 	if err != nil {
 		return nil, err
 	}

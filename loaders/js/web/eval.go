@@ -10,6 +10,7 @@ import (
 	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/loaders/js/internal/surrogates"
+	"github.com/cocache/cocache/loaders/js/internal/workaround"
 )
 
 // compilers matches the ways to reach eval or a function constructor. The
@@ -35,7 +36,9 @@ func mayCompileCode(script string) bool {
 }
 
 func evalNatives(r *Realm) members {
-	// The code may use any way of making a pattern.
+	// The code may use any corrected function, and any way of making a pattern.
+	r.require("descriptors")
+	r.require("sort")
 	r.require("patterns")
 	r.require("stringpatterns")
 	return members{
@@ -70,6 +73,10 @@ func (r *Realm) rewriteCode(before string, code goja.Value, after string) goja.V
 	// The parser reads UTF-8, so the engine also turns lone surrogates into escapes.
 	if strings.ContainsRune(source, '\ufffd') {
 		source = escapeLoneSurrogates(newSubject(text, true).chars)
+	}
+	source, err := workaround.Code(before, source, after)
+	if err != nil {
+		panic(r.newError("SyntaxError", "%s", err))
 	}
 	return r.rt.ToValue(surrogates.RewriteCode(before, source, after))
 }

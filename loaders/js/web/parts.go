@@ -1,6 +1,10 @@
 package web
 
-import "path"
+import (
+	"path"
+
+	"github.com/cocache/cocache/loaders/js/internal/workaround"
+)
 
 // part is a group of APIs that is installed in a runtime on first use.
 type part struct {
@@ -85,7 +89,7 @@ func standardParts() []part {
 		{name: "locale", natives: dateNatives, triggers: []string{"toLocale", "localeCompare"}},
 		{name: "utc", globals: utcGlobals(), natives: utcNatives},
 
-		// Language features that the engine lacks.
+		// Language features that the engine lacks or gets wrong.
 		{name: "define"},
 		{name: "constructor"},
 		{name: "patterns", globals: []string{"RegExp"}, natives: patternNatives, triggers: []string{"RegExp", ".source", ".compile"}, detect: mayRewriteLiterals},
@@ -99,7 +103,11 @@ func standardParts() []part {
 		{name: "unicodesets"},
 		{name: "lastmatch", natives: lastMatchNatives, detect: mayReadLastMatch},
 		{name: "fromasync", triggers: []string{"fromAsync"}},
-		{name: "log10", triggers: []string{"log10"}},
+		{name: "descriptors", triggers: []string{"getOwnPropertyDescriptors"}},
+		{name: "math", globals: []string{"Math"}, natives: mathNatives},
+		{name: "sort", natives: sortNatives, triggers: []string{"sort", "Sort"}},
+		{name: "operators", globals: []string{workaround.Operators}, natives: operatorNatives},
+		{name: "asyncgenerator", globals: []string{workaround.AsyncGenerators}},
 		{name: "stacktrace", triggers: []string{"captureStackTrace"}},
 		{name: "weak", globals: []string{"WeakRef", "FinalizationRegistry"}},
 		{name: "dispose", globals: []string{"DisposableStack", "AsyncDisposableStack", "SuppressedError"}, triggers: []string{"Symbol.dispose", "Symbol.asyncDispose"}},

@@ -5,6 +5,7 @@
 package featuretest
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/dop251/goja/ast"
@@ -18,16 +19,20 @@ import (
 // Global is the variable with the functions that rewritten code calls.
 const Global = "__cocacheFeatures"
 
+// ErrReference reports a test such as os.cpus?.(), which esbuild must first turn into a condition.
+var ErrReference = errors.New("a feature test uses ?. or a logical assignment")
+
 // Rewrite changes a tree of esbuild's output. standIns has the names that stand-ins may have, and may be empty.
-func Rewrite(tree *ast.Program, standIns []string) {
+func Rewrite(tree *ast.Program, standIns []string) error {
 	if len(standIns) == 0 {
-		return
+		return nil
 	}
 	r := rewriter{standIns: standIns, isEdited: map[*ast.Expression]bool{}}
 	syntaxtree.Inspect(tree.Body, r.visit)
 	for _, edit := range r.edits {
 		edit()
 	}
+	return r.err
 }
 
 // rewriter collects edits, so that its walk does not meet its own code.
@@ -35,6 +40,7 @@ type rewriter struct {
 	standIns []string
 	edits    []func()
 	isEdited map[*ast.Expression]bool
+	err      error
 }
 
 func (r *rewriter) edit(place *ast.Expression, apply func()) {
@@ -44,7 +50,6 @@ func (r *rewriter) edit(place *ast.Expression, apply func()) {
 	}
 }
 
-// visit needs no case for ??, ??= and ||=, which esbuild has rewritten.
 func (r *rewriter) visit(node any) bool {
 	switch n := node.(type) {
 	case *ast.IfStatement:
@@ -54,13 +59,26 @@ func (r *rewriter) visit(node any) bool {
 	case *ast.UnaryExpression:
 		r.visitCondition(new(ast.Expression(n)))
 	case *ast.BinaryExpression:
-		if n.Operator == token.LOGICAL_AND || n.Operator == token.LOGICAL_OR {
+		if n.Operator == token.LOGICAL_AND || n.Operator == token.LOGICAL_OR || n.Operator == token.COALESCE {
 			r.visitCondition(&n.Left)
 		} else {
 			r.visitCondition(new(ast.Expression(n)))
 		}
+	case *ast.Optional:
+		r.visitReference(n.Expression)
+	case *ast.AssignExpression:
+		if n.Operator == token.LOGICAL_AND || n.Operator == token.LOGICAL_OR || n.Operator == token.COALESCE {
+			r.visitReference(n.Left)
+		}
 	}
 	return true
+}
+
+// visitReference takes a test whose operand is then called or assigned, so that no function call can replace it.
+func (r *rewriter) visitReference(e ast.Expression) {
+	if slices.Contains(r.standIns, nameOf(e)) {
+		r.err = ErrReference
+	}
 }
 
 func (r *rewriter) visitCondition(condition *ast.Expression) {

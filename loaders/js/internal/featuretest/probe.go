@@ -66,7 +66,9 @@ func nameOf(e ast.Expression) string {
 		return e.Identifier.Name.String()
 	case *ast.BracketExpression:
 		return text(e.Member)
-	case *ast.AssignExpression: // esbuild keeps the left side of ?? and ?. in a variable
+	case *ast.OptionalChain:
+		return nameOf(e.Expression)
+	case *ast.AssignExpression: // if esbuild lowers ?? and ?., it keeps the left side in a variable
 		return nameOf(e.Right)
 	case *ast.ConditionalExpression: // and writes a?.b as a == null ? void 0 : a.b
 		if isNullish(e.Consequent) {

@@ -48,3 +48,43 @@ func syntaxFields(t reflect.Type) (indexes []int) {
 	fieldsByType.Store(t, indexes)
 	return indexes
 }
+
+// Rewrite replaces each node under root by the result of replace, which may be the node itself. A node's children
+// come before it, and the new nodes are not visited. path has the node's ancestors, and is valid during the call.
+func Rewrite(root any, replace func(node any, path []any) any) {
+	r := rewriter{replace: replace}
+	r.rewrite(reflect.ValueOf(root))
+}
+
+type rewriter struct {
+	replace func(node any, path []any) any
+	path    []any
+}
+
+func (r *rewriter) rewrite(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Interface, reflect.Pointer:
+		if v.IsNil() {
+			return
+		}
+		node := v.Interface()
+		pointer := reflect.ValueOf(node)
+		if pointer.Kind() != reflect.Pointer { // the value of a number
+			return
+		}
+		r.path = append(r.path, node)
+		r.rewrite(pointer.Elem())
+		r.path = r.path[:len(r.path)-1]
+		if replacement := r.replace(node, r.path); replacement != node {
+			v.Set(reflect.ValueOf(replacement))
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			r.rewrite(v.Index(i))
+		}
+	case reflect.Struct:
+		for _, i := range syntaxFields(v.Type()) {
+			r.rewrite(v.Field(i))
+		}
+	}
+}

@@ -1,4 +1,4 @@
-// Passes the code for eval and the function constructors through package surrogates.
+// Passes the code for eval and the function constructors through the packages workaround and surrogates.
 
 /** @type {{rewrite(code: unknown): string, wrapFunctionConstructor(builtin: Function, keyword: string): Function}} */
 const native = require("native");

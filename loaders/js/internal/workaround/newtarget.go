@@ -1,27 +1,25 @@
-package guest
+package workaround
 
 import (
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/dop251/goja/ast"
-	"github.com/dop251/goja/parser"
 
 	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 )
 
 const (
-	newTargetVariable = "__cocacheNewTarget"
-	newTargetValue    = "new.target && {}.isPrototypeOf.call(new.target.prototype, this) ? new.target : void 0"
+	newTargetVariable    = prefix + "NewTarget"
+	newTargetDeclaration = "const @NewTarget = new.target && {}.isPrototypeOf.call(new.target.prototype, this) ? new.target : void 0"
 )
 
 // fixNewTarget works around a defect of goja: a function that a constructor calls inherits
 // its new.target. A function that uses new.target therefore checks on entry that its receiver
 // is an instance of it. Class constructors need no check, because they are always called with new.
-func fixNewTarget(tree *ast.Program) (err error) {
+func fixNewTarget(tree *ast.Program) {
 	if !strings.Contains(tree.File.Source(), "new.target") {
-		return nil
+		return
 	}
 	inClass := map[*ast.FunctionLiteral]bool{}
 	syntaxtree.Inspect(tree.Body, func(node any) bool {
@@ -29,13 +27,12 @@ func fixNewTarget(tree *ast.Program) (err error) {
 		case *ast.MethodDefinition:
 			inClass[n.Body] = true
 		case *ast.FunctionLiteral:
-			if err == nil && !inClass[n] && replaceNewTarget(reflect.ValueOf(n.Body)) {
-				err = declareNewTarget(n.Body)
+			if !inClass[n] && replaceNewTarget(reflect.ValueOf(n.Body)) {
+				n.Body.List = prepend(n.Body.List, instantiate(newTargetDeclaration, n.Body.LeftBrace).(ast.Statement))
 			}
 		}
 		return true
 	})
-	return err
 }
 
 // replaceNewTarget substitutes the variable outside nested functions, and reports whether it did.
@@ -43,7 +40,7 @@ func replaceNewTarget(v reflect.Value) (found bool) {
 	switch v.Kind() {
 	case reflect.Interface, reflect.Pointer:
 		switch n := v.Interface().(type) {
-		case *ast.FunctionLiteral:
+		case *ast.FunctionLiteral, *ast.FieldDefinition, *ast.ClassStaticBlock:
 			return false
 		case *ast.MetaProperty:
 			v.Set(reflect.ValueOf(&ast.Identifier{Name: newTargetVariable, Idx: n.Meta.Idx}))
@@ -60,23 +57,4 @@ func replaceNewTarget(v reflect.Value) (found bool) {
 		}
 	}
 	return found
-}
-
-// declareNewTarget inserts the variable after directives such as "use strict".
-func declareNewTarget(body *ast.BlockStatement) error {
-	parsed, err := parser.ParseFunction("", "const "+newTargetVariable+" = "+newTargetValue)
-	if err != nil {
-		return err
-	}
-	first := slices.IndexFunc(body.List, func(s ast.Statement) bool { return !isDirective(s) })
-	body.List = slices.Insert(body.List, first, parsed.Body.List...)
-	return nil
-}
-
-func isDirective(s ast.Statement) bool {
-	statement, ok := s.(*ast.ExpressionStatement)
-	if ok {
-		_, ok = statement.Expression.(*ast.StringLiteral)
-	}
-	return ok
 }
