@@ -85,10 +85,16 @@ func TestDefinitionCostIsLinear(t *testing.T) {
 		"parameters":        {[]string{routes + route + "path: '", "/{p#}", "', key: '", "{p0}", "'}"}, "the limit is 32"},
 		"CORS origins":      {parts: []string{routes + route + "path: /, cors: {origins: [", "'https://h#', ", "]}}"}},
 		"headers":           {[]string{routes + route + "path: /, credential-headers: [", "h#, ", "]}"}, "http loader"},
-		"documents":         {[]string{"a: 1\n", "---\n...\n"}, "second YAML document"},
-		"blank lines":       {[]string{"a: |\n x\n", "\n"}, "at most 100 blank lines"},
-		"tabs":              {[]string{`a: "`, "\tx", `"`}, "at most 100 tabs"},
-		"angle brackets":    {[]string{"a: ", "<"}, "at most 100 <"},
+		"documents":         {[]string{"a: 1\n", "---\n...\n", "b: 1"}, "second YAML document"},
+		"blank lines":       {parts: []string{"a: |\n x\n", "\n"}},
+		"tabs":              {parts: []string{`a: "`, "\tx", `"`}},
+		"angle brackets":    {parts: []string{"a: ", "<"}},
+		"comments":          {parts: []string{"a: [\n", " 1, # c\n # d\n\n", "]"}},
+		"anchors":           {parts: []string{"a:\n", "- &a# 1\n- *a#\n"}},
+		"anchor of colons":  {parts: []string{"a: &a", ":", "b 1"}},
+		"surrogate pairs":   {parts: []string{`a: "`, `\ud83d\ude00`, `"`}},
+		"brackets":          {[]string{"a: ", "["}, "levels deep"},
+		"dashes":            {[]string{"a:\n", "- "}, "levels deep"},
 	} {
 		cost := func(size int) uint64 {
 			var text string

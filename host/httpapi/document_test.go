@@ -13,7 +13,7 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/httpapi/condition"
 	"github.com/cocache/cocache/host/httpapi/target"
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 )
 
 var update = flag.Bool("update", false, "TestDocument: write openapi.json anew")
@@ -41,7 +41,7 @@ func TestDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	var w words
-	if err := yaml.UnmarshalWithOptions(text, &w, yaml.Strict()); err != nil {
+	if err := yaml.Load(text, &w, yaml.WithKnownFields()); err != nil {
 		t.Fatal(err)
 	}
 	made, err := json.MarshalIndent(w.document(t), "", " ")

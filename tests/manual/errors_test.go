@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/manual"
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 )
 
 const errorsIntro = "An HTTP error has the type `application/problem+json` (RFC 9457). Match on its `code`, because " +
@@ -50,7 +50,7 @@ var (
 func TestPageErrors(t *testing.T) {
 	var meanings errorMeanings
 	text := sourceText(t, "tests/manual/errors.yaml")
-	if err := yaml.UnmarshalWithOptions([]byte(text), &meanings, yaml.Strict()); err != nil {
+	if err := yaml.Load([]byte(text), &meanings, yaml.WithKnownFields()); err != nil {
 		t.Fatal(err)
 	}
 	page := errorsIntro

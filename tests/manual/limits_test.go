@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
 
@@ -115,7 +115,7 @@ func readLimits(t *testing.T, file string) limitTable {
 		t.Fatal(err)
 	}
 	var table limitTable
-	if err := yaml.UnmarshalWithOptions(text, &table, yaml.Strict()); err != nil {
+	if err := yaml.Load(text, &table, yaml.WithKnownFields()); err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}
 	if table.Title == "" || len(table.Limits) == 0 {

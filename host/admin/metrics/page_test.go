@@ -20,7 +20,7 @@ import (
 	"github.com/cocache/cocache/internal/memshare"
 	"github.com/cocache/cocache/internal/regionlog"
 	"github.com/cocache/cocache/tests/manual"
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/goccy/go-yaml/ast"
+	"go.yaml.in/yaml/v4"
 )
 
 // Limits on what aliases expand to in all files of a configuration together. Without them,
@@ -23,21 +23,11 @@ func (c converter) exceeded() bool {
 	return e.values > maxAliasValues || e.bytes > cmp.Or(c.maxBytes, maxAliasBytes)
 }
 
-// anchor converts an anchored value and makes it available to later aliases.
-func (c converter) anchor(v *ast.AnchorNode, path string, key Position) *Node {
-	name := v.Name.GetToken().Value
-	c.anchors[name] = nil // an alias inside the value would be a cycle
-	n := c.node(v.Value, path, key)
-	c.anchors[name] = n
-	return n
-}
-
 // alias returns a copy of the anchored value to put in place of site.
-func (c converter) alias(v *ast.AliasNode, site *Node) *Node {
-	name := v.Value.GetToken().Value
+func (c converter) alias(name string, site *Node) *Node {
 	switch target, defined := c.anchors[name]; {
-	case !defined: // the name is not shown: it may be a password that starts with *
-		c.fs.Add(site.At, site.Path, "undefined alias; define its anchor (&name) earlier in this file, or quote a string that starts with *")
+	case !defined: // the anchor is on something that was refused
+		c.fs.Add(site.At, site.Path, undefinedAlias)
 	case target == nil:
 		c.fs.Add(site.At, site.Path, "alias *%s refers to a value that contains it", name)
 	case !c.exceeded():
@@ -87,14 +77,14 @@ func (c converter) hides(path string) bool {
 
 // mergedEntries returns the entries that a merge key (<<) offers to the mapping at path,
 // in order of precedence.
-func (c converter) mergedEntries(v *ast.MappingValueNode, path string) []Entry {
-	sources := []ast.Node{v.Value}
-	if list, ok := v.Value.(*ast.SequenceNode); ok {
-		sources = list.Values
+func (c converter) mergedEntries(value *yaml.Node, path string, key Position) []Entry {
+	sources := []*yaml.Node{value}
+	if value.Kind == yaml.SequenceNode && !isTagged(value) {
+		sources = value.Content
 	}
 	var entries []Entry
 	for _, source := range sources {
-		n := c.node(source, path, c.place(v.Key.GetToken()))
+		n := c.node(source, path, key)
 		if n.Kind != Mapping && n.Kind != Broken {
 			c.fs.Add(n.At, path, "a merge key (<<) requires a mapping or a list of mappings, but this is %s", n.Kind)
 		}

@@ -180,7 +180,7 @@ func TestClosest(t *testing.T) {
 
 // TestExcerptCannotSteer: a file's control characters do not reach a terminal.
 func TestExcerptCannotSteer(t *testing.T) {
-	text := "\"a\\e[31m\": { x: 1, x: 2 }\n# \u202e\u009b\nb: *c\n"
+	text := "\"a\\e[31m\": { x: 1, x: 2 }\nb: !c d # \u202e\u009b\n"
 	fs := new(Faults)
 	Parse("f.yaml", text, fs)
 	got := fs.Err().Error()

@@ -1,105 +1,120 @@
 package document
 
+// This file words the library's errors for those who write configurations.
+
 import (
+	"errors"
+	"fmt"
 	"strings"
 
-	"github.com/goccy/go-yaml/token"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/cocache/cocache/internal/lazy"
 )
 
-// quotes is for a first character that means something in YAML.
-const quotes = "a string that starts with this character must be quoted"
+const (
+	invalidYAML    = "invalid YAML: " // starts the messages that name no remedy
+	quotes         = "a string that starts with this character must be quoted"
+	noTags         = "YAML tags are not supported; quote a string that starts with !"
+	noTabs         = "a tab is not allowed here; indent with spaces"
+	noField        = "expected name: value, with a space after the colon"
+	strayColon     = "unexpected colon; check the indentation of this line and the colon of the one before, or quote the string"
+	noSpace        = "add a space after the colon, or quote the string"
+	finalColon     = "a string that ends with a colon must be quoted inside { } or [ ]"
+	misaligned     = "inconsistent indentation, or text after the end of a value; align the line with its siblings, or quote the whole string"
+	secondDocument = "found a second YAML document; remove the --- or move the rest to an included file"
+	undefinedAlias = "undefined alias; define its anchor (&name) earlier in this file, or quote a string that starts with *"
+)
 
-// syntax says what the library finds most often in the words of those who write
-// configurations.
-var syntax = []struct{ found, means string }{
-	{"found character '\t'", "a tab is not allowed here; indent with spaces"},
-	{"unexpected key name", noField},
-	{"is a reserved character", quotes},
-	{"undefined alias name", quotes},
-	{"undefined anchor name", quotes},
-	{"invalid header option", quotes},
-	{"unexpected directive value", quotes},
+var tooDeep = fmt.Sprintf("nested more than %d levels deep", maxDepth)
+
+// remedies replace the library's errors whose context and message contain found, because it has no error
+// codes. The first two are the only ones that quote the input, which may be a password that starts with * or !.
+var remedies = []struct {
+	found, message string
+	atStart        bool // the fault is where the construct starts, and not where the library noticed it
+}{
+	{"unknown anchor", undefinedAlias, false},
+	{" tag", noTags, true},
+	{"exceeded max depth", tooDeep, false},
+	{"a tab character", noTabs, false},
+	{"cannot start any token", quotes, false},
+	{"block scalar: did not find expected comment", quotes, true},
+	{"scanning a directive", quotes, true},
+	{"alphabetic or numeric character", quotes + ", and an anchor's name must be ASCII", true},
+	{"could not find expected ':'", noField, true},
+	{"mapping values are not allowed", strayColon, false},
+	{"did not find expected key", misaligned, false},
+	{"did not find expected '-'", misaligned, false},
+	{"did not find expected <document start>", misaligned, false},
+	{"quoted scalar: found unexpected", "the closing quote of this string is missing", true},
+	{"unknown escape character", `unknown escape; write \\ for a backslash, or use single quotes`, false},
 }
-
-const noField = "expected name: value, with a space after the colon"
 
 // unquotedTemplate matches a plain value with a {parameter}, in a flow mapping or a flow list.
 var unquotedTemplate = lazy.Regexp(`(?:[{,]\s*(?:path|key|tag|tags|invalidates|prefix):\s+|(?:tags|invalidates):\s+\[(?:[^]]*,)?\s*)[^\s"'{},$[]+\{[\w.$-]+\}`)
 
-// libraryFault rewords an error of the library.
-func libraryFault(at *token.Token, message string) syntaxFault {
-	for _, s := range syntax {
-		if strings.Contains(message, s.found) {
-			return syntaxFault{at, s.means}
-		}
+func (c converter) syntaxError(err error) {
+	e, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok {
+		e = &yaml.LoadError{Message: "the parser failed"}
 	}
-	return syntaxFault{at, invalidYAML + firstLine(message)}
+	mark, message := c.reword(e)
+	at, message := c.likelyCause(Position{c.file, min(max(mark.Line, 1), len(c.file.lines)), max(mark.Column, 1)}, message)
+	c.fs.Add(at, "", "%s", message)
 }
 
-// invalidYAML starts the messages that name no remedy.
-const invalidYAML = "invalid YAML: "
-
-func (c converter) syntaxError(f syntaxFault) {
-	at, message := c.likelyCause(c.place(f.at), f.message)
-	c.fs.Add(at, "", "%s", message)
+func (c converter) reword(e *yaml.LoadError) (yaml.Mark, string) {
+	for _, r := range remedies {
+		switch {
+		case !strings.Contains(e.ContextMsg+": "+e.Message, r.found):
+		case r.atStart && e.ContextMark.Line > 0:
+			return e.ContextMark, r.message
+		default:
+			return e.Mark, r.message
+		}
+	}
+	if strings.Contains(e.ContextMsg, "a flow") && e.ContextMark.Line != e.Mark.Line {
+		if last := len(c.file.lines); e.Mark.Line > last || e.Mark.Line == last && c.file.lines[last-1] == "" {
+			return e.ContextMark, "this bracket is not closed"
+		}
+		return e.Mark, fmt.Sprintf("%s%s after the bracket in line %d", invalidYAML, e.Message, e.ContextMark.Line)
+	}
+	return e.Mark, invalidYAML + e.Message
 }
 
 // likelyCause replaces or extends a message if the text shows a common mistake.
 func (c converter) likelyCause(at Position, message string) (Position, string) {
-	for i, line := range c.file.lines[:min(at.Line, len(c.file.lines))] {
+	for i, line := range c.file.lines[:at.Line] {
 		if strings.HasPrefix(line, "```") || strings.HasPrefix(line, "~~~") {
 			return Position{c.file, i + 1, 1}, "this is a Markdown code fence; remove this line and the other end of the fence"
 		}
 	}
-	if at.Line <= len(c.file.lines) && unquotedTemplate().MatchString(c.file.lines[at.Line-1]) {
-		return at, `a string that contains braces must be quoted inside { } or [ ], as in "…{id}"`
+	if message == strayColon && at.Line > 1 { // YAML reads a line without a colon and a space as the start of a longer text
+		before := Position{c.file, at.Line - 1, 1}
+		if isSlashComment(c.file.lines[at.Line-2]) || lookalikeHint(before) != "" {
+			at, message = before, noField
+		}
 	}
-	if strings.HasPrefix(message, invalidYAML) && at.Line <= len(c.file.lines) && strings.Contains(c.file.lines[at.Line-1], "${") {
-		message += " (${…} inside { } or [ ] must be quoted)"
+	line := c.file.lines[at.Line-1]
+	characters := []rune(line)
+	rest := string(characters[min(at.Column-1, len(characters)):])
+	inFlow := strings.Contains(message, "expected ','")
+	switch {
+	case strings.HasPrefix(rest, "\t"):
+		return at, noTabs
+	case isSlashComment(line):
+		return at, "a comment starts with #, and not with //"
+	case unquotedTemplate().MatchString(line):
+		return at, `a string that contains braces must be quoted inside { } or [ ], as in "…{id}"`
+	case strings.HasPrefix(message, invalidYAML) && strings.Contains(line, "${"):
+		return at, message + " (${…} inside { } or [ ] must be quoted)"
+	case inFlow && strings.HasPrefix(rest, ":"):
+		return at, "unexpected colon; add the missing comma, or quote the string"
+	case inFlow && strings.HasSuffix(line[:len(line)-len(rest)], ":"):
+		return at, noSpace
 	}
 	return at, message
 }
 
-func firstLine(s string) string {
-	s, _, _ = strings.Cut(s, "\n")
-	return s
-}
-
-// misread refuses what the library reads, but otherwise than it was meant, or than editors
-// read it.
-func (c converter) misread(tokens token.Tokens) (found bool) {
-	refuse := func(t *token.Token, message string) {
-		c.fs.Add(c.place(t), "", "%s", message)
-		found = true
-	}
-	block := false // the next text is one in which anything may stand
-	for _, t := range tokens {
-		plain := t.Indicator == token.NotIndicator && t.Type != token.InvalidType && !block
-		switch {
-		case t.Type == token.LiteralType || t.Type == token.FoldedType:
-			block = true
-			if strings.TrimSpace(t.Origin) != t.Value {
-				refuse(t, quotes)
-			}
-		case plain && strings.Contains(strings.TrimSpace(t.Origin), "\t"):
-			refuse(t, "a string that contains a tab must be quoted")
-		case plain && strings.Contains(t.Value, ": "):
-			refuse(t, "unexpected colon; add the missing comma, or quote the string")
-		case t.Type == token.MappingValueType && glued(t):
-			refuse(t, "add a space after the colon, or quote the string")
-		case t.Indicator == token.NotIndicator:
-			block = false
-		}
-	}
-	return found
-}
-
-// glued is true of a colon between { and } that other readers take for a part of the name.
-func glued(colon *token.Token) bool {
-	name, value := colon.Prev, colon.Next
-	return name != nil && value != nil && name.Indicator == token.NotIndicator &&
-		(value.Indicator == token.NotIndicator || value.Indicator == token.QuotedScalarIndicator) &&
-		value.Position.Line == colon.Position.Line && value.Position.Column == colon.Position.Column+1
-}
+func isSlashComment(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), "//") }

@@ -4,8 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"go.yaml.in/yaml/v4"
+
 	"github.com/cocache/cocache/host/config/document"
-	"github.com/goccy/go-yaml"
 )
 
 // TestQuote: a text that was quoted is that text to us, and to whoever else reads YAML.

@@ -12,8 +12,8 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/schema"
-	"github.com/goccy/go-yaml"
 	"github.com/santhosh-tekuri/jsonschema/v6"
+	"go.yaml.in/yaml/v4"
 )
 
 // compiled is the schema as an editor has it.
@@ -61,7 +61,7 @@ func judge(t *testing.T, s *jsonschema.Schema, text []byte) error {
 var beyondShape = strings.Fields(`
 	allow-sets certificates include-files inflight-bytes listener-all-interfaces listener-beyond-loopback listener-port loader-timeout
 	max-memory-of-trusted-script missing-file no-namespaces no-tokens nul-byte only-copy origins redis-cluster-db redis-embedded redis-sentinel redis-sentinel-mode redis-sharded
-	redis-standalone refresh-window-over-ttl relations-with-defaults tab-in-text tokens-and-anybody two-documents
+	redis-standalone refresh-window-over-ttl relations-with-defaults tokens-and-anybody two-documents
 	under-a-millisecond unset-variable wrong-sha256`)
 
 // TestFiles: the schema admits whatever can be read, and refuses what is wrong by its

@@ -155,10 +155,6 @@ limits:
     constant: host/internal/plan.maxJSONDepth
     scope: request
     beyond: 422 `invalid-definition`
-  - name: Blank lines in a row, tabs in a line, or `<` characters in a row, in a YAML definition
-    constant: host/config/document.maxRepeats
-    scope: request
-    beyond: 422 `invalid-definition`
   - name: Parameters in a definition's key, tag or prefix template
     constant: host/internal/plan.maxParameters
     scope: template

@@ -4,6 +4,7 @@ package growth_test
 
 import (
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -12,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/goccy/go-yaml"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/field"
@@ -161,12 +162,9 @@ func TestDefinitions(t *testing.T) {
 	s.secrets = map[string]string{"a": "a-secret-of-the-tenant", "pem": certificateAndKey(t)}
 	var names strings.Builder
 	for _, example := range definitionExamples {
-		text, err := yaml.YAMLToJSON([]byte(o.expand(example.text)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := asJSON(t, o.expand(example.text))
 		var inputs []input
-		for _, g := range jsonGrowths(string(text)) {
+		for _, g := range jsonGrowths(text) {
 			fmt.Fprintln(&names, g.name)
 			inputs = append(inputs, example.input(g))
 		}
@@ -221,4 +219,18 @@ func fieldPatterns(path string, v field.Value) (patterns []string) {
 		}
 	}
 	return patterns
+}
+
+// asJSON converts a YAML text.
+func asJSON(t *testing.T, text string) string {
+	t.Helper()
+	var content any
+	if err := yaml.Unmarshal([]byte(text), &content); err != nil {
+		t.Fatal(err)
+	}
+	converted, err := json.Marshal(content)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(converted)
 }

@@ -4,12 +4,11 @@ x-common: &common { ttl: 60 }
 x-api: &api { key: hunter2 }
 templates: {}
 namespaces:
-  early: *late
   late: &late { loader: { js: { file: files/users.js }, secrets: *api } }
   cycle: &cycle { local: *cycle }
   scalar: { <<: *number }
   carts:
     <<: *common
     type: !!str cache
-  ? shops
+  ? [shops]
   : { type: cache }

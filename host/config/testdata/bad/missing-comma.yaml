@@ -1,4 +1,3 @@
 version: 1
 namespaces:
   users: { type: cache ttl: 10m }
-  orders: {type:cache}

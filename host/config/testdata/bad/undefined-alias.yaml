@@ -1,0 +1,3 @@
+version: 1
+redis:
+  password: *hunter2
