@@ -2,6 +2,7 @@ package valuesyntax
 
 import (
 	"encoding/json"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -10,8 +11,8 @@ const document = " {\"a\" :\t[1,-0.5e+2 ,10E-3,true,false,null,{},[[ ]],\"\"],\r
 
 func compare(t *testing.T, s string) {
 	t.Helper()
-	if want := json.Valid([]byte(s)); ValidJSON(s) != want || ValidJSON([]byte(s)) != want {
-		t.Fatalf("%.200q: got %v for the string and %v for its bytes, want %v", s, ValidJSON(s), ValidJSON([]byte(s)), want)
+	if want := json.Valid([]byte(s)); ValidJSONString(s) != want || ValidJSON([]byte(s)) != want {
+		t.Fatalf("%.200q: got %v for the string and %v for its bytes, want %v", s, ValidJSONString(s), ValidJSON([]byte(s)), want)
 	}
 }
 
@@ -48,6 +49,16 @@ func TestDepthLimit(t *testing.T) {
 	}
 }
 
+func TestNestingTakesNoStack(t *testing.T) {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	ValidJSONString(strings.Repeat("[", MaxDepth))
+	runtime.ReadMemStats(&after)
+	if after.StackInuse > before.StackInuse+256<<10 {
+		t.Errorf("the stacks grew by %d KiB", (after.StackInuse-before.StackInuse)>>10)
+	}
+}
+
 func FuzzValid(f *testing.F) {
 	f.Add(document)
 	f.Fuzz(compare)
@@ -56,7 +67,7 @@ func FuzzValid(f *testing.F) {
 func BenchmarkValid(b *testing.B) {
 	const record = `{"id":123456,"name":"User 123456","email":"user123456@example.com","active":true,"tags":["alpha","beta"]}`
 	for name, s := range map[string]string{"records": "[" + strings.Repeat(record+",", 9) + record + "]", "text": `"` + strings.Repeat("x", 1022) + `"`} {
-		for side, valid := range map[string]func([]byte) bool{"cocache": ValidJSON[[]byte], "encoding/json": json.Valid} {
+		for side, valid := range map[string]func([]byte) bool{"cocache": ValidJSON, "encoding/json": json.Valid} {
 			b.Run(name+"/"+side, func(b *testing.B) {
 				data := []byte(s)
 				for b.Loop() {

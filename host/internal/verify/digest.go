@@ -69,7 +69,7 @@ type opaque string
 // members, which is random in some loaders' languages. It needs AwaitDecoding.
 func Comparable(codec policy.Codec, value string) any {
 	switch {
-	case codec == policy.JSON && len(value) <= maxDecodedJSON && valuesyntax.ValidJSON(value):
+	case codec == policy.JSON && len(value) <= maxDecodedJSON && valuesyntax.ValidJSONString(value):
 		return jsondiff.Index(value)
 	case codec == policy.Msgpack && len(value) <= maxDecodedMsgpack:
 		if sorted, err := sortMsgpack([]byte(value)); err == nil { // it may have an extension that we cannot decode

@@ -81,7 +81,7 @@ type jsonParser struct {
 }
 
 func (p *jsonParser) validate() {
-	if valuesyntax.ValidJSON(p.text) {
+	if valuesyntax.ValidJSONString(p.text) {
 		return
 	}
 	err := json.Unmarshal([]byte(p.text), new(json.RawMessage))
