@@ -10,92 +10,63 @@ package strictjson
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cocache/cocache/internal/valuesyntax"
 )
 
 // MaxDepth is how deep a text may nest.
 const MaxDepth = 32
+
+// newDecoder allows duplicate names, because a raw value may have them. Object refuses them elsewhere.
+func newDecoder(text []byte) *jsontext.Decoder {
+	return jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
+}
 
 // check holds a text as a whole against the rules.
 func check(body []byte) error {
 	if !utf8.Valid(body) {
 		return errors.New("the body is not valid UTF-8")
 	}
-	if !json.Valid(body) {
-		return errors.New("the body is not valid JSON" + syntaxAt(body))
-	}
-	depth := 0
-	for i := 0; i < len(body); i++ {
-		switch body[i] {
-		case '{', '[':
-			if depth++; depth > MaxDepth {
-				return fmt.Errorf("the body is nested more than %d levels deep", MaxDepth)
+	for dec := newDecoder(body); ; {
+		_, err := dec.ReadToken()
+		switch depth := dec.StackDepth(); {
+		case err != nil:
+			return syntaxError(body, err)
+		case depth > MaxDepth:
+			return fmt.Errorf("the body is nested more than %d levels deep", MaxDepth)
+		case depth == 0:
+			if rest := bytes.TrimLeft(body[dec.InputOffset():], " \t\r\n"); len(rest) > 0 {
+				return fmt.Errorf(notJSON, len(body)-len(rest)+1)
 			}
-		case '}', ']':
-			depth--
-		case '"':
-			size, ok := scanString(body[i+1:])
-			if !ok {
-				return fmt.Errorf("the body has an unpaired UTF-16 surrogate in the string at byte %d", i)
-			}
-			i += size
-		}
-	}
-	return nil
-}
-
-// syntaxAt tells where, without quoting.
-func syntaxAt(body []byte) string {
-	var syntax *json.SyntaxError
-	var ignored json.RawMessage
-	if err := json.Unmarshal(body, &ignored); errors.As(err, &syntax) {
-		return fmt.Sprintf(" (byte %d)", syntax.Offset)
-	}
-	return ""
-}
-
-// scanString walks a valid string's rest, the closing quote included, and
-// answers its length; false for a surrogate without its other half.
-func scanString(rest []byte) (size int, ok bool) {
-	for i := 0; ; i++ {
-		switch rest[i] {
-		case '"':
-			return i + 1, true
-		case '\\':
-			unit := escapedUnit(rest[i:])
-			if utf16.IsSurrogate(unit) {
-				if utf16.DecodeRune(unit, escapedUnit(rest[i+6:])) == utf8.RuneError {
-					return 0, false
-				}
-				i += 6
-			}
-			i++ // what follows the backslash ends nothing
+			return nil
 		}
 	}
 }
 
-// escapedUnit is the UTF-16 unit that text begins with an escape of, or 0.
-func escapedUnit(text []byte) rune {
-	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
-		return 0
+const notJSON = "the body is not valid JSON (byte %d)"
+
+// syntaxError takes only the position from an error of the library, whose message quotes the input.
+func syntaxError(body []byte, err error) error {
+	at := len(body)
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		at = min(int(syntax.ByteOffset)+1, at)
 	}
-	unit, err := strconv.ParseUint(string(text[2:6]), 16, 16)
-	if err != nil {
-		return 0
+	if valuesyntax.ValidJSON(body) { // in valid UTF-8, the two differ only in surrogates
+		return fmt.Errorf("the body has an unpaired UTF-16 surrogate at byte %d", at)
 	}
-	return rune(unit)
+	return fmt.Errorf(notJSON, at)
 }
 
 // Document is a text that keeps the rules, read member by member in its order.
-type Document struct{ dec *json.Decoder }
+type Document struct{ dec *jsontext.Decoder }
 
 // TrimBOM removes the UTF-8 byte order mark that some Windows tools write.
 func TrimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
@@ -105,14 +76,12 @@ func Read(text []byte) (Document, error) {
 	if err := check(text); err != nil {
 		return Document{}, err
 	}
-	dec := json.NewDecoder(bytes.NewReader(text))
-	dec.UseNumber()
-	return Document{dec}, nil
+	return Document{newDecoder(text)}, nil
 }
 
-// token cannot fail, because the text was checked.
-func (d Document) token() json.Token {
-	token, _ := d.dec.Token()
+// token cannot fail, because the text was checked. The token is valid until the next read.
+func (d Document) token() jsontext.Token {
+	token, _ := d.dec.ReadToken()
 	return token
 }
 
@@ -123,7 +92,7 @@ type Members map[string]func() error
 // Object reads an object that has every one of the required members, none twice
 // and none that is not known; errors call it what.
 func (d Document) Object(what string, known Members, required ...string) error {
-	if d.token() != json.Delim('{') {
+	if d.token().Kind() != '{' {
 		return errors.New(what + " must be an object")
 	}
 	return d.rest(what, known, required...)
@@ -132,19 +101,17 @@ func (d Document) Object(what string, known Members, required ...string) error {
 // TextOr reads a string, or an object as Object does; isText tells which it
 // was. An integer counts as the string of its digits.
 func (d Document) TextOr(what string, into *string, known Members, required ...string) (isText bool, err error) {
-	switch token := d.token().(type) {
-	case string:
-		*into = token
+	switch token := d.token(); token.Kind() {
+	case '"':
+		*into = token.String()
 		return true, nil
-	case json.Number:
-		if !strings.ContainsAny(string(token), ".eE") && token != "-0" {
-			*into = string(token)
+	case '0':
+		if number := token.String(); !strings.ContainsAny(number, ".eE") && number != "-0" {
+			*into = number
 			return true, nil
 		}
-	case json.Delim:
-		if token == '{' {
-			return false, d.rest(what, known, required...)
-		}
+	case '{':
+		return false, d.rest(what, known, required...)
 	}
 	return false, errors.New(what + " must be a string, an integer or an object")
 }
@@ -152,8 +119,8 @@ func (d Document) TextOr(what string, into *string, known Members, required ...s
 // rest reads an object whose brace was read.
 func (d Document) rest(what string, known Members, required ...string) error {
 	seen := make(map[string]bool, len(known))
-	for d.dec.More() {
-		name, _ := d.token().(string)
+	for d.dec.PeekKind() == '"' {
+		name := d.token().String()
 		read, ok := known[name]
 		if !ok {
 			return errors.New(what + " has an unknown field; expected " + strings.Join(slices.Sorted(maps.Keys(known)), ", "))
@@ -177,10 +144,10 @@ func (d Document) rest(what string, known Members, required ...string) error {
 
 // Array reads an array; element reads one value.
 func (d Document) Array(what string, element func() error) error {
-	if d.token() != json.Delim('[') {
+	if d.token().Kind() != '[' {
 		return errors.New(what + " must be an array")
 	}
-	for d.dec.More() {
+	for d.dec.PeekKind() != ']' {
 		if err := element(); err != nil {
 			return err
 		}
@@ -191,28 +158,28 @@ func (d Document) Array(what string, element func() error) error {
 
 // Text reads a string.
 func (d Document) Text(what string, into *string) error {
-	text, ok := d.token().(string)
-	if !ok {
+	token := d.token()
+	if token.Kind() != '"' {
 		return errors.New(what + " must be a string")
 	}
-	*into = text
+	*into = token.String()
 	return nil
 }
 
 // Bool reads true or false.
 func (d Document) Bool(what string, into *bool) error {
-	value, ok := d.token().(bool)
-	if !ok {
+	kind := d.token().Kind()
+	if kind != 't' && kind != 'f' {
 		return errors.New(what + " must be true or false")
 	}
-	*into = value
+	*into = kind == 't'
 	return nil
 }
 
 // Raw reads any value as the bytes it was written in.
 func (d Document) Raw(into *string) error {
-	var value json.RawMessage
-	if err := d.dec.Decode(&value); err != nil {
+	value, err := d.dec.ReadValue()
+	if err != nil {
 		return errors.New("the value is not valid JSON")
 	}
 	*into = string(value)

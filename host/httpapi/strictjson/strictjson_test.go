@@ -30,6 +30,20 @@ func TestRead(t *testing.T) {
 	}
 }
 
+func TestErrorsNameThePlaceAndQuoteNothing(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"hunter2":x}`:         "the body is not valid JSON (byte 12)",
+		`{"hunter2":"\q"}`:      "the body is not valid JSON (byte 13)",
+		`{"hunter2":1} hunter2`: "the body is not valid JSON (byte 15)",
+		`{"hunter2":`:           "the body is not valid JSON (byte 11)",
+		`{"hunter2":"a\ud800"}`: "the body has an unpaired UTF-16 surrogate at byte 14",
+	} {
+		if _, err := Read([]byte(text)); err == nil || err.Error() != want {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}
+
 func TestRawKeepsBytes(t *testing.T) {
 	const value = "{ \"n\":1.10 ,\t\"k\":1,\"k\":2,\"h\":\"<\\u0041\" }"
 	d, err := Read([]byte(`{"a":  ` + value + "\n, \"b\":[ true ]}"))
