@@ -110,6 +110,7 @@ func TestMask(t *testing.T) {
 		"api-secret: hunter2":                 "api-secret: (secret)",
 		"passwrod: hunter2":                   "passwrod: (secret)",
 		"psasword: hunter2":                   "psasword: (secret)",
+		"psaswrod: hunter2":                   "psaswrod: (secret)",
 		"password:":                           "password:",
 		"password: ${REDIS}":                  "password: ${REDIS}",
 		`password: "${file:/run/x}" # there`:  `password: "${file:/run/x}" # there`,
@@ -161,19 +162,11 @@ shown:
 
 func TestClosest(t *testing.T) {
 	for wrong, want := range map[string]string{
-		"max_age": "max-age", "MaxAge": "max-age", "mx": "", "enable": "enabled", "amx-age": "max-age", "": "",
+		"max_age": "max-age", "MaxAge": "max-age", "mx": "", "enable": "enabled", "amx-age": "max-age", "tlt": "ttl", "": "",
 		strings.Repeat("x", 1000): "",
 	} {
-		if got := Closest(wrong, []string{"enabled", "max-age", "max-bytes"}); got != want {
+		if got := Closest(wrong, []string{"enabled", "max-age", "max-bytes", "ttl"}); got != want {
 			t.Errorf("Closest(%q) = %q, want %q", wrong, got, want)
-		}
-	}
-	for _, c := range []struct {
-		a, b string
-		want int
-	}{{"", "", 0}, {"ttl", "ttl", 0}, {"tlt", "ttl", 1}, {"ttll", "ttl", 1}, {"abc", "", 3}, {"äb", "ab", 1}} {
-		if got := distance(c.a, c.b); got != c.want {
-			t.Errorf("distance(%q, %q) = %d, want %d", c.a, c.b, got, c.want)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hbollon/go-edlib"
+
 	"github.com/cocache/cocache/internal/lazy"
 )
 
@@ -92,5 +94,5 @@ func holdsSecrets(line string) bool {
 
 // misspelt is true for the word itself, too.
 func misspelt(text, word string) bool {
-	return len(text) >= len(word)-2 && len(text) <= len(word)+2 && distance(strings.ToLower(text), word) <= 2
+	return len(text) >= len(word)-2 && len(text) <= len(word)+2 && edlib.OSADamerauLevenshteinDistance(strings.ToLower(text), word) <= 2
 }
