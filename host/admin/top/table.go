@@ -14,6 +14,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/cocache/cocache/host/admin"
 	"github.com/cocache/cocache/host/figures"
 	"github.com/cocache/cocache/host/internal/service/answers"
@@ -158,13 +160,11 @@ func Size(bytes *int64) string {
 	if bytes == nil {
 		return "-"
 	}
-	n, units := float64(*bytes), []string{"B", "KiB", "MiB", "GiB", "TiB"}
-	for n >= 1024 && len(units) > 1 {
-		n /= 1024
-		units = units[1:]
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + units[0]
+	return compactSize.Replace(humanize.IBytes(uint64(max(*bytes, 0))))
 }
+
+// compactSize makes a size one word, as in a configuration: 2MiB for "2.0 MiB".
+var compactSize = strings.NewReplacer(".0 ", "", " ", "")
 
 func (r Row) cells() []string {
 	l2, l1, failed, took := "-", "-", "-", "-"

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/cocache/cocache/internal/diagnosis/keystats"
 )
 
@@ -51,19 +53,9 @@ func frequency(perSecond float64) string {
 	return "about every " + duration(math.Round(1/max(perSecond, 0.001)))
 }
 
-func valueText(bytes float64) string {
-	if bytes < 1024 {
-		return short(bytes) + " B"
-	}
-	return short(bytes/1024) + " KiB"
-}
+func valueText(bytes float64) string { return size(int64(bytes)) }
 
-func size(bytes int64) string {
-	if bytes >= 1<<30 {
-		return fmt.Sprintf("%.3g GiB", float64(bytes)/(1<<30))
-	}
-	return fmt.Sprintf("%.0f MiB", float64(bytes)/(1<<20))
-}
+func size(bytes int64) string { return humanize.IBytes(uint64(max(bytes, 0))) }
 
 // quoted lists the first texts. They are already printable.
 func quoted(list keystats.List) string {
