@@ -11,7 +11,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/internal/textfile"
 	"github.com/cocache/cocache/loaders/js/guest"
 )
 

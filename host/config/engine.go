@@ -7,7 +7,7 @@ import (
 	"github.com/cocache/cocache/host/config/engines"
 	"github.com/cocache/cocache/host/config/field"
 	"github.com/cocache/cocache/host/config/files"
-	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/internal/textfile"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/units"
 )

@@ -8,6 +8,7 @@ import (
 	"github.com/cocache/cocache/host/httpapi/jsonform"
 	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/textfile"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -28,7 +29,7 @@ func (c *call) jsonBody() (strictjson.Document, *problem.Problem) {
 	if refused != nil {
 		return none, refused
 	}
-	d, err := strictjson.Read(strictjson.TrimBOM(text))
+	d, err := strictjson.Read(textfile.TrimBOM(text))
 	return d, bodyFault(err)
 }
 

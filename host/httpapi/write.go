@@ -9,9 +9,9 @@ import (
 
 	"github.com/cocache/cocache/host/httpapi/body"
 	"github.com/cocache/cocache/host/httpapi/condition"
-	"github.com/cocache/cocache/host/httpapi/strictjson"
 	"github.com/cocache/cocache/host/internal/access"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/textfile"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/policy"
@@ -103,7 +103,7 @@ func (c *call) valueAndTags() ([]byte, cache.PutOptions, []string, *problem.Prob
 	limit := c.limits.MaxValueBytes
 	value, tags, refused := c.taggedBody(limit, problem.TooLarge("value-too-large", "limits.max-value-bytes", limit))
 	if c.space.CodecOf() == policy.JSON {
-		value = strictjson.TrimBOM(value)
+		value = textfile.TrimBOM(value)
 	}
 	return value, cache.PutOptions{TTL: ttl, ContentType: given}, tags, refused
 }

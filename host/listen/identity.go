@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/internal/textfile"
 )
 
 // lookAgain is how long the files are believed to be as they were.

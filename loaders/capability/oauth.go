@@ -31,6 +31,7 @@ import (
 	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/internal/net/httpfield"
 	"github.com/cocache/cocache/internal/recovery"
+	"github.com/cocache/cocache/internal/textfile"
 	"github.com/cocache/cocache/loaders/internal/masking"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -188,7 +189,7 @@ func (t tokenTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	resp.Body = bytes.TrimPrefix(resp.Body, []byte("\ufeff"))
+	resp.Body = textfile.TrimBOM(resp.Body)
 	if contentType := resp.Header.Get("Content-Type"); resp.Status == http.StatusOK && bytes.HasPrefix(bytes.TrimSpace(resp.Body), []byte("<")) {
 		return nil, fmt.Errorf("the token URL answered 200 with a page of type %.100q instead of a token; check token-url", contentType)
 	}

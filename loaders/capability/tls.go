@@ -7,13 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/cocache/cocache/internal/textfile"
 )
 
 const tlsReloadInterval = time.Second
@@ -94,14 +92,11 @@ func (f *tlsFiles) load() error {
 		if path == "" {
 			continue
 		}
-		data, err := os.ReadFile(path)
+		data, err := textfile.Read(path) // a byte order mark would hide the first PEM block
 		if err != nil {
 			return err
 		}
-		// A byte order mark would hide the first PEM block.
-		if contents[i], _, err = transform.String(unicode.BOMOverride(transform.Nop), string(data)); err != nil {
-			return err
-		}
+		contents[i] = string(data)
 	}
 	if contents == f.contents && f.config.Load() != nil {
 		return nil

@@ -7,7 +7,7 @@ package arch_test
 // count as one package, so they may import each other.
 var tiers = []string{
 	// Foundations: they import nothing of the module.
-	"sdk/... examples/api internal/buffers internal/caller internal/diagnosis/cause internal/cgroup internal/dryrun internal/secret/escapes internal/net/httpfield internal/invalidation internal/jsondiff internal/keytemplate internal/diagnosis/keytext internal/lazy host/internal/wasmhost/machinecode internal/memshare host/internal/wasmhost/moduledir internal/postgres/pgconnect internal/net/rawsocket internal/recovery internal/redislua internal/postgres/sqltext internal/storefull internal/striped internal/toplevel internal/net/urlnorm internal/valuesyntax internal/wait " +
+	"sdk/... examples/api internal/buffers internal/caller internal/diagnosis/cause internal/cgroup internal/dryrun internal/secret/escapes internal/net/httpfield internal/invalidation internal/jsondiff internal/keytemplate internal/diagnosis/keytext internal/lazy host/internal/wasmhost/machinecode internal/memshare host/internal/wasmhost/moduledir internal/postgres/pgconnect internal/net/rawsocket internal/recovery internal/redislua internal/postgres/sqltext internal/storefull internal/striped internal/textfile internal/toplevel internal/net/urlnorm internal/valuesyntax internal/wait " +
 		"runtime/members runtime/notice runtime/stack " +
 		"runtime/internal/batcher runtime/internal/coalesce runtime/internal/limiter runtime/internal/segments",
 	"internal/net/outbound internal/secret/placeholder runtime/stamp",
@@ -49,7 +49,7 @@ var tiers = []string{
 
 	// The service's helpers: they know no configuration. The compiler process, for example, gets no secrets.
 	"host/drain host/internal/serving/place host/internal/tenants/fair host/figures host/notify host/tenant host/admin/web host/httpapi/caching host/httpapi/strictjson host/respapi/glob host/respapi/resp host/telemetry/logging",
-	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/textfile host/internal/service/answers host/internal/service/originstats host/internal/service/totals",
+	"host/internal/deploy/compiler host/internal/nsname host/internal/ownership host/internal/routes host/internal/rowkey host/internal/service/answers host/internal/service/originstats host/internal/service/totals",
 	"host/admin/metrics host/respapi/pipeline host/internal/serving/httpserver host/internal/jwtauth host/internal/service/memory",
 
 	// The configuration.

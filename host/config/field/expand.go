@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/config/document"
-	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/internal/textfile"
 	"github.com/cocache/cocache/runtime/units"
 )
 
@@ -58,7 +58,7 @@ func (r *Reader) lookup(n *document.Node, inner string) (string, error) {
 		return "", invalidSubstitution(inner)
 	}
 	value, set := r.env(name)
-	value = strings.TrimPrefix(value, "\uFEFF") // variables are often filled from files
+	value = textfile.TrimBOM(value) // variables are often filled from files
 	switch {
 	case value == "" && hasDefault:
 		return def, nil

@@ -68,9 +68,6 @@ func syntaxError(body []byte, err error) error {
 // Document is a text that keeps the rules, read member by member in its order.
 type Document struct{ dec *jsontext.Decoder }
 
-// TrimBOM removes the UTF-8 byte order mark that some Windows tools write.
-func TrimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
-
 // Read checks a text as a whole, before any of it has an effect.
 func Read(text []byte) (Document, error) {
 	if err := check(text); err != nil {

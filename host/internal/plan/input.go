@@ -10,7 +10,7 @@ import (
 
 	"github.com/cocache/cocache/host/config/document"
 	"github.com/cocache/cocache/host/config/field"
-	"github.com/cocache/cocache/host/internal/textfile"
+	"github.com/cocache/cocache/internal/textfile"
 )
 
 // MaxDefinitionBytes limits a definition as it is sent, and as JSON with its YAML aliases expanded.

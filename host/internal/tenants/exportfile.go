@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"github.com/cocache/cocache/host/internal/plan"
-	"github.com/cocache/cocache/host/internal/textfile"
 	"github.com/cocache/cocache/host/problem"
+	"github.com/cocache/cocache/internal/textfile"
 )
 
 // minRecordLimit also admits the records of a plan that has since been lowered or removed.

@@ -3,7 +3,6 @@ package webcrypto
 // This file reads and writes asymmetric keys in the formats of Node's crypto module.
 
 import (
-	"bytes"
 	"crypto/ecdh"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -16,6 +15,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cocache/cocache/internal/textfile"
 )
 
 // maxPEMBytes fits a key together with a chain of certificates.
@@ -81,7 +82,7 @@ func parsePEM(text []byte, private bool) (*Key, error) {
 		return nil, fmt.Errorf("the PEM text has %d bytes; the limit is %d", len(text), maxPEMBytes)
 	}
 	var blocks []*pem.Block
-	for block, rest := pem.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(textfile.TrimBOM(text)); block != nil; block, rest = pem.Decode(rest) {
 		blocks = append(blocks, block)
 	}
 	for _, label := range []string{"PUBLIC KEY", "RSA PUBLIC KEY", "CERTIFICATE"} {

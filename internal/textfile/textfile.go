@@ -23,6 +23,15 @@ func Decode(data []byte) []byte {
 	return text
 }
 
+// TrimBOM removes only the mark of UTF-8, from a text that may have no other encoding.
+func TrimBOM[T string | []byte](text T) T {
+	const mark = "\ufeff"
+	if len(text) >= len(mark) && string(text[:len(mark)]) == mark {
+		return text[len(mark):]
+	}
+	return text
+}
+
 // NewReader is Decode for a stream.
 func NewReader(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
