@@ -110,15 +110,15 @@ func (c warmCommand) Run(ctx context.Context, s *streams, api *apiClient) error 
 	if _, err := w.readPatiently(ctx, nil); err != nil { // checks the namespace and the token before a long list is read
 		return err
 	}
-	keys, err := readKeyList(from)
+	list, err := readKeyList(from)
 	if err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
-	if keys.firstPadded > 0 {
-		_, _ = fmt.Fprintf(s.err, "warning: line %d of %s begins or ends with white space, which is part of the key\n", keys.firstPadded, name)
+	if list.firstPadded > 0 {
+		_, _ = fmt.Fprintf(s.err, "warning: line %d of %s begins or ends with white space, which is part of the key\n", list.firstPadded, name)
 	}
-	w.report.Keys = keys.count
-	err = w.run(ctx, keys, c.Concurrency)
+	w.report.Keys = len(list.keys)
+	err = w.run(ctx, list.keys, c.Concurrency)
 	r := &w.report
 	if err != nil && r.done() == 0 {
 		return err
@@ -169,10 +169,10 @@ func (w *warmer) warnOnce(warning string) {
 	}
 }
 
-func (w *warmer) run(ctx context.Context, keys keyList, batchSize int) error {
+func (w *warmer) run(ctx context.Context, keys []string, batchSize int) error {
 	defer func() { w.report.NotTried = w.report.Keys - w.report.done() }()
-	for shown := time.Now(); keys.count > 0; {
-		batch, rest := keys.split(batchSize)
+	for shown := time.Now(); len(keys) > 0; {
+		batch := keys[:min(batchSize, len(keys))]
 		items, err := w.readPatiently(ctx, batch)
 		if isTooLarge(err) && len(batch) > 1 {
 			batchSize = len(batch) / 2
@@ -184,8 +184,8 @@ func (w *warmer) run(ctx context.Context, keys keyList, batchSize int) error {
 		if err != nil {
 			return err
 		}
-		keys = rest
-		if keys.count > 0 && time.Since(shown) >= progressInterval {
+		keys = keys[len(batch):]
+		if len(keys) > 0 && time.Since(shown) >= progressInterval {
 			shown = time.Now()
 			_, _ = fmt.Fprintf(w.progress, "%d of %d keys: %s\n", w.report.done(), w.report.Keys, w.report.counts())
 		}

@@ -20,13 +20,8 @@ import (
 )
 
 func parseKeys(data []byte) ([]string, error) {
-	list, err := parseKeyList(slices.Clone(data))
-	keys, _ := list.split(list.count)
-	return keys, err
-}
-
-func listOf(keys ...string) keyList {
-	return keyList{text: []byte(strings.Join(keys, "\n")), count: len(keys)}
+	list, err := parseKeyList(data)
+	return list.keys, err
 }
 
 func TestKeyListNamesTheFirstLineWithSpaceAroundItsKey(t *testing.T) {
@@ -45,30 +40,12 @@ func allocated(f func()) int {
 	return int(after.TotalAlloc - before.TotalAlloc)
 }
 
-func TestKeyListTakesLittleMoreMemoryThanItsFile(t *testing.T) {
-	const count = 50_000
-	var text []byte
-	for i := range 2 * count {
-		text = append(strconv.AppendInt(text, int64(i%count), 10), "\r\n"...)
-	}
+func TestKeyListAboveTheLimitIsNotRead(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "keys"))
-	if err == nil {
-		defer func() { _ = f.Close() }()
-		_, err = f.WriteAt(text, 0)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	var list keyList
-	if bytes := allocated(func() { list, err = readKeyList(f) }); err != nil || list.count != count || bytes > len(text)+8*2*count {
-		t.Fatalf("%d keys in %d bytes: %v", list.count, bytes, err)
-	}
-	keys, _ := list.split(count)
-	for i, key := range keys {
-		if key != strconv.Itoa(i) {
-			t.Fatalf("key %d is %q", i, key)
-		}
-	}
+	defer func() { _ = f.Close() }()
 	if err := f.Truncate(maxInput + 1); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +116,7 @@ func TestWarmCountsEachKeyOnce(t *testing.T) {
 		w.notCached = func(_ context.Context, key string) *admin.NotCached {
 			return map[string]*admin.NotCached{"/no-cache": {Reason: "no-cache", Meaning: "Why.", Remedy: "How."}}[key]
 		}
-		err := w.run(t.Context(), listOf("new", "old", "gone", "broken", "leased", "busy", "never", "/no-cache"), 10)
+		err := w.run(t.Context(), []string{"new", "old", "gone", "broken", "leased", "busy", "never", "/no-cache"}, 10)
 		want := warmReport{Keys: 8, Stored: 3, Cached: 1, NotFound: 1, Failed: 3, NotFoundKeys: []string{"gone"},
 			Failures: []warmFailure{{"broken", "boom (loader-failed)"}, {"never", unstored.reason()}, {"/no-cache", "Why. How. (no-cache)"}}}
 		if err != nil || !reflect.DeepEqual(w.report, want) {
@@ -173,7 +150,7 @@ func TestWarmObeysLimitsAndSurvivesOnlyBriefOutages(t *testing.T) {
 			}
 			return slices.Repeat([]warmItem{loadedItem}, len(batch)), nil
 		}
-		if err := w.run(t.Context(), listOf(keys...), 200); !errors.Is(err, down) || w.report.Stored != 75 || w.report.NotTried != 25 {
+		if err := w.run(t.Context(), keys, 200); !errors.Is(err, down) || w.report.Stored != 75 || w.report.NotTried != 25 {
 			t.Errorf("%+v, %v", w.report, err)
 		}
 		if !strings.Contains(progress.String(), "50 of 100 keys: 50 stored") {
