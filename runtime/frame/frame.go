@@ -56,8 +56,9 @@ var (
 	ErrBad = errors.New("bad invalidation frame")
 	// ErrReset: the message says that anything may have changed.
 	ErrReset = fmt.Errorf("%w: a reset", ErrBad)
-	// ErrLegacyReset is an ErrReset that a receiver may ignore if it applies invalidations of prefixes.
-	ErrLegacyReset = fmt.Errorf("%w for earlier releases", ErrReset)
+	// ErrLegacyReset is the ErrReset that release 0.8.0 sends after each scan for a prefix. A receiver ignores it,
+	// because it has applied the prefix itself.
+	ErrLegacyReset = fmt.Errorf("%w after a scan", ErrReset)
 )
 
 // Frame says which keys changed, or what its sender has published so far.
@@ -107,12 +108,6 @@ func Append(b []byte, f Frame) []byte {
 // AppendReset encodes a frame that makes every receiver reset the namespace.
 func AppendReset(b []byte, sender entry.NodeID, number uint64) []byte {
 	return appendHeader(b, versionReset, kindKeys, Frame{Sender: sender, Number: number}, 0, 0)
-}
-
-// AppendLegacyReset encodes a frame that resets the namespace only in releases that do not know
-// invalidations of prefixes.
-func AppendLegacyReset(b []byte, sender entry.NodeID) []byte {
-	return appendHeader(b, versionReset, kindLegacyReset, Frame{Sender: sender}, 0, 0)
 }
 
 func appendAnnouncement(b []byte, f Frame) []byte {

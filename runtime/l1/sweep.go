@@ -34,7 +34,7 @@ type scan struct {
 	seen map[string]census // by namespace; only the callback for a page writes it
 
 	results sync.Mutex
-	found   map[string]uint64 // guarded by results; the matching keys, for each name that is served or has any
+	found   map[string]uint64 // guarded by results; the number of matching keys, by name
 	failed  map[string]error  // guarded by results; by name
 }
 
@@ -66,7 +66,7 @@ func (s *sweeper) prepareScan(ctx context.Context) (*scan, error) {
 		case len(record.Pending) == 0:
 			sc.fail(name, s.unlist(ctx, name))
 		case s.groups.mayScan(name):
-			sc.served[name], sc.found[name] = record, 0
+			sc.served[name] = record
 		}
 	}
 	for n, cache := range s.groups.openCaches() {
@@ -90,9 +90,6 @@ func (sc *scan) run(ctx context.Context) error {
 	})
 	if err == nil {
 		_ = sc.freeUnusedTags(ctx) // they expire in any case, and the invalidations must not wait for that
-		sc.forEach(slices.Collect(maps.Keys(sc.found)), func(name string) error {
-			return sc.client.Namespace(name, sc.node).publisher.ResetEarlierReleases(ctx)
-		})
 		sc.forEach(slices.Collect(maps.Keys(sc.served)), func(name string) error { return sc.finish(ctx, name) })
 	}
 	for _, r := range sc.removals {

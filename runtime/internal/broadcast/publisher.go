@@ -81,11 +81,6 @@ func (p *Publisher) Reset(ctx context.Context) error {
 	return p.send(ctx, string(frame.AppendReset(nil, p.Node, number)))[0]
 }
 
-// ResetEarlierReleases is Reset for the instances that do not know invalidations of prefixes.
-func (p *Publisher) ResetEarlierReleases(ctx context.Context) error {
-	return p.send(ctx, string(frame.AppendLegacyReset(nil, p.Node)))[0]
-}
-
 // numbered is an encoded frame. Announcements stop at its number until Sender has its outcome.
 type numbered struct {
 	number  uint64
