@@ -14,7 +14,7 @@ declare namespace Api {
     failures?: number, timeouts?: number, canceled?: number
   }
   interface Instance {
-    id: string, host: string, version: string, started?: string, configDigest: string, self?: boolean, olderRelease?: boolean
+    id: string, host: string, version: string, started?: string, configDigest: string, self?: boolean
     status?: string, reason?: string, reloadFailed?: boolean, traffic?: Traffic, memoryBytes?: number
     memoryBudget?: MemoryUse
   }

@@ -104,7 +104,7 @@ func TestFleet(t *testing.T) {
 	t.Run("tenants", f.tenants)
 	t.Run("refusals", f.refusals)
 	t.Run("reused tenant name", f.reusedTenantName)
-	t.Run("older release and Redis down", f.outage)
+	t.Run("missing report and Redis down", f.outage)
 }
 
 func (f *realFleet) signIn(t *testing.T, token, fragment string) tab {
@@ -272,10 +272,9 @@ func (f *realFleet) reusedTenantName(t *testing.T) {
 }
 
 func (f *realFleet) outage(t *testing.T) {
-	f.report(t, "!deploy-reports:shop", "old") // all that release 0.2.0 writes about itself
+	f.report(t, "!instances", "silent")
 	p := f.signIn(t, "operator", "#/instances")
-	p.shows("#instances", "other/old Older release")
-	p.shows("main", "An instance of release 0.2.0")
+	p.shows("#instances", "other/silent No report")
 	p.shows("#warnings", "The totals lack the traffic of 1 instance")
 	p.isReadable()
 	f.redis.Kill(t)

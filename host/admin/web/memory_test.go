@@ -14,9 +14,9 @@ func TestMemory(t *testing.T) {
 	s := newStub(t)
 	traffic := fleetstats.Traffic{Counts: totals.Counts{Reads: 600, Evictions: 120}}
 	s.view.Instances = []fleetstats.Instance{
-		{Member: fleetstats.Member{Instance: roster.Instance{Host: "host", ID: "a"}}, Traffic: &traffic,
+		{Instance: roster.Instance{Host: "host", ID: "a"}, Traffic: &traffic,
 			Health: fleetstats.Health{Status: "ready", MemoryBudget: &fleetstats.MemoryBudget{UsedBytes: 1 << 20, MaxBytes: 4 << 20}}},
-		{Member: fleetstats.Member{Instance: roster.Instance{Host: "host", ID: "b"}}},
+		{Instance: roster.Instance{Host: "host", ID: "b"}},
 	}
 	for _, name := range []string{"bank/users", "constructor", "shop/items"} {
 		s.view.Namespaces = append(s.view.Namespaces, fleetstats.Namespace{Description: fleetstats.Description{Name: name}, Traffic: traffic})

@@ -198,8 +198,8 @@ func showProblems(t *testing.T, browser context.Context) {
 		Home: "eu", Followers: []admin.RegionFollower{{Name: "asia", State: "not-following", LagUnknown: true, Error: markup},
 			{Name: "us", State: "following", LagSeconds: 0.5, ProblemCount: 3, Problems: []admin.RegionProblem{{Kind: "differs", Name: "shop", Message: markup}}}}}
 	s.view.Instances = []fleet.Instance{
-		{Member: fleet.Member{Instance: roster.Instance{Host: "host", ID: "a", ConfigDigest: "one", Self: true}}, Health: fleet.Health{Status: admin.Ready}},
-		{Member: fleet.Member{Instance: roster.Instance{Host: markup, ID: "b", ConfigDigest: "two"}}, Health: fleet.Health{Status: admin.Degraded, Reason: "<i>why</i>"}},
+		{Instance: roster.Instance{Host: "host", ID: "a", ConfigDigest: "one", Self: true}, Health: fleet.Health{Status: admin.Ready}},
+		{Instance: roster.Instance{Host: markup, ID: "b", ConfigDigest: "two"}, Health: fleet.Health{Status: admin.Degraded, Reason: "<i>why</i>"}},
 	}
 	s.view.Namespaces = []fleet.Namespace{{Traffic: fleet.Traffic{OpenCircuits: 2, Counts: totals.Counts{Limited: 3}}, Description: fleet.Description{Name: markup,
 		LastError: &figures.Failure{At: time.Now(), Message: markup}, Deployment: &fleet.Deployment{Version: 4, Time: time.Now(), Token: markup, Error: "host/b: no artifact"}}}}

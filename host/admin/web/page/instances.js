@@ -12,17 +12,17 @@ const MAX_IN_OVERVIEW = 8
 export const instanceName = ({ host, id }) => `${host}/${id}`
 
 /**
- * @param {{status?: string, olderRelease?: boolean}} instance
+ * @param {{status?: string}} instance
  * @returns {{tone: import("./widgets.js").Tone, text: string}}
  */
-export function readinessOf({ status, olderRelease }) {
+export function readinessOf({ status }) {
   if (status === "ready") return { tone: "good", text: "Ready" }
   if (status === "degraded") return { tone: "warning", text: "Degraded" }
   if (status) return { tone: "error", text: "Not ready" }
-  return { tone: "neutral", text: olderRelease ? "Older release" : "No report" }
+  return { tone: "neutral", text: "No report" }
 }
 
-/** @param {{status?: string, olderRelease?: boolean}} instance */
+/** @param {{status?: string}} instance */
 export function readinessBadge(instance) {
   const { tone, text } = readinessOf(instance)
   return badge(tone, text)
@@ -35,7 +35,7 @@ export function readinessBadge(instance) {
 const identityColumns = (status) => [
   { title: "Instance", cell: (i) => [instanceName(i), " ", i.self && badge("neutral", "connected")] },
   { title: "Status", cell: (i) => [readinessBadge(i), i.reason && h("p", { class: "muted" }, i.reason)] },
-  { title: "Version", class: "secondary", cell: (i) => (i.olderRelease ? "before 0.3.0" : h("span", { title: i.version }, i.version.split(" ")[0])) },
+  { title: "Version", class: "secondary", cell: (i) => h("span", { title: i.version }, i.version.split(" ")[0]) },
   { title: "Configuration", class: "secondary", hint: "Equal digests mean equal configurations", cell: (i) => [
     h("code", {}, i.configDigest || UNKNOWN), " ",
     i.reloadFailed ? badge("error", "reload failed") : i.configDigest !== "" && i.configDigest !== status.configuration.digest && badge("warning", "differs"),
@@ -63,7 +63,5 @@ export function instancesView({ status, fleet: { instances } }) {
   return [
     heading("Instances", `${plural(instances.length, "instance")} · last minute`),
     h("div", { id: "instances", class: "card" }, table("Instances", all, instances)),
-    instances.some((instance) => instance.olderRelease) &&
-      note("An instance of release 0.2.0 is listed only if it serves a deployable namespace, and one of 0.1.0 is not listed. Totals do not include their traffic."),
   ]
 }

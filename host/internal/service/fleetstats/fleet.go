@@ -126,14 +126,7 @@ type Source interface {
 	Health(ctx context.Context) Health
 	Samples() iter.Seq[Sample]
 	// Members returns the instances, with Self set on this one. With an error, it returns only this one.
-	Members(ctx context.Context) ([]Member, error)
-}
-
-// Member is an instance that shares this Redis.
-type Member struct {
-	roster.Instance
-	// OlderRelease marks an instance from before 0.3.0, of which only the host and the ID are known.
-	OlderRelease bool `json:"olderRelease,omitempty"`
+	Members(ctx context.Context) ([]roster.Instance, error)
 }
 
 // report is what an instance stores in Redis.
@@ -306,7 +299,7 @@ func (m *Monitor) measure(endPeriod bool) *report {
 // Snapshot is the reports of all instances at one time. It is immutable.
 type Snapshot struct {
 	taken     time.Time
-	members   []Member
+	members   []roster.Instance
 	reports   []*report // by index in members; nil if the instance has none
 	localOnly bool
 	refused   bool
@@ -333,7 +326,7 @@ func (m *Monitor) read(ctx context.Context) *Snapshot {
 		if member.Self {
 			s.reports[i] = m.measure(false)
 			s.reports[i].Health = m.source.Health(ctx)
-		} else if !member.OlderRelease && m.redis != nil {
+		} else if m.redis != nil {
 			others = append(others, i)
 		}
 	}

@@ -101,10 +101,10 @@ func (i *testInstance) Samples() iter.Seq[Sample] {
 	}
 }
 
-func (i *testInstance) Members(context.Context) (members []Member, err error) {
+func (i *testInstance) Members(context.Context) (members []roster.Instance, err error) {
 	for _, other := range i.fleet.instances {
 		if other == i || !i.fleet.down {
-			members = append(members, Member{Instance: roster.Instance{ID: other.id, Host: "host", Self: other == i}})
+			members = append(members, roster.Instance{ID: other.id, Host: "host", Self: other == i})
 		}
 	}
 	if i.fleet.down {

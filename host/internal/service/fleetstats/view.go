@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cocache/cocache/host/figures"
+	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/service/totals"
 	"github.com/cocache/cocache/internal/diagnosis/cause"
 )
@@ -90,7 +91,7 @@ type View struct {
 
 // Instance is one instance in a View.
 type Instance struct {
-	Member
+	roster.Instance
 	Health
 	Traffic     *Traffic `json:"traffic,omitempty"`     // nil without a report
 	MemoryBytes int64    `json:"memoryBytes,omitempty"` // of the cached keys and values
@@ -188,11 +189,11 @@ func (s *Snapshot) View(viewer Viewer) View {
 	return v
 }
 
-func instanceOf(member Member, r *report) Instance {
+func instanceOf(member roster.Instance, r *report) Instance {
 	if r == nil {
-		return Instance{Member: member}
+		return Instance{Instance: member}
 	}
-	i := Instance{Member: member, Health: r.Health, Traffic: new(Traffic), MemoryBytes: r.Total.MemoryBytes}
+	i := Instance{Instance: member, Health: r.Health, Traffic: new(Traffic), MemoryBytes: r.Total.MemoryBytes}
 	i.Traffic.add(r.Total, r.Seconds)
 	return i
 }

@@ -56,20 +56,12 @@ func (o *Operator) Samples() iter.Seq[fleetstats.Sample] {
 }
 
 // Members implements fleetstats.Source.
-func (o *Operator) Members(ctx context.Context) (members []fleetstats.Member, _ error) {
+func (o *Operator) Members(ctx context.Context) ([]roster.Instance, error) {
 	listed, err := o.Roster.List(ctx)
 	if err != nil {
-		return []fleetstats.Member{{Instance: o.Roster.Self()}}, err
+		return []roster.Instance{o.Roster.Self()}, err
 	}
-	for _, instance := range listed {
-		members = append(members, fleetstats.Member{Instance: instance})
-	}
-	for _, other := range o.Deployments.Reporters(ctx) {
-		if !slices.ContainsFunc(members, func(m fleetstats.Member) bool { return m.ID == other.ID }) {
-			members = append(members, fleetstats.Member{Instance: roster.Instance{ID: other.ID, Host: other.Host}, OlderRelease: true})
-		}
-	}
-	return members, nil
+	return listed, nil
 }
 
 // FleetView returns the last minute.
