@@ -1,7 +1,7 @@
 package deploy
 
 // A follower syncs once per heartbeat. That would make idle tenants expensive, so their followers
-// rest: they take turns, and their reports last until their next turn. Four rules replace what the
+// rest: they take turns, and their reports last until their next turn. Three rules replace what the
 // skipped syncs would have done:
 //
 //  1. A deployment is announced before it is recorded, as well as afterwards. An announcement ends
@@ -9,15 +9,11 @@ package deploy
 //  2. The report of a resting follower counts only while its instance is present (see attend).
 //  3. A follower that finds its report or record missing makes all namespaces sync, because one
 //     server of a cluster can lose its data alone.
-//  4. No follower rests while an instance of 0.3.0 is running, which knows neither rule 1 nor rule 2.
 //
-// Configured namespaces never rest. Release 0.2.0 serves them and cannot be detected, and package
-// purge waits for their reports to expire.
+// Configured namespaces never rest, because package purge waits for their reports to expire.
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -109,7 +105,7 @@ func (m *Manager) attend(heartbeat time.Duration) {
 			m.suspectLoss()
 		}
 		published = published || err == nil
-		allowed := err == nil && m.restLength() > 1 && m.allArePresent()
+		allowed := err == nil && m.restLength() > 1
 		if wasAllowed := m.mayRest.Swap(allowed); wasAllowed && !allowed {
 			m.syncAll()
 		}
@@ -117,13 +113,4 @@ func (m *Manager) attend(heartbeat time.Duration) {
 	task()
 	wait.Every(m.ctx, heartbeat, nil, task)
 	_ = m.presences().Withdraw(m.withdrawing, m.id) // otherwise it expires
-}
-
-// allArePresent reports whether every instance of the roster is known to publish its presence.
-func (m *Manager) allArePresent() bool {
-	instances, rosterErr := m.roster.List(m.ctx)
-	present, err := m.presences().Read(m.ctx)
-	return errors.Join(rosterErr, err) == nil && !slices.ContainsFunc(instances, func(i roster.Instance) bool {
-		return !slices.ContainsFunc(present, func(p presence) bool { return p.ID == i.ID })
-	})
 }

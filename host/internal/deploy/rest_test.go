@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/records"
-	"github.com/cocache/cocache/host/internal/roster"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/runtime/embedded"
 	"github.com/cocache/cocache/runtime/l1"
@@ -156,32 +153,6 @@ func TestRestingInstanceIsListedOnlyWhileItRuns(t *testing.T) {
 		elapse(missedReports*heartbeat + time.Second)
 		if n := a.listed(name); n != 1 {
 			t.Errorf("%d instances are listed three heartbeats after one of two has crashed", n)
-		}
-	})
-}
-
-func TestNoFollowerRestsBesideAnEarlierRelease(t *testing.T) {
-	inFleet(t, func(t *testing.T, f fleet) {
-		_, b, name := f.restingPair()
-		earlier := roster.Reports[roster.Instance]{Redis: f.redis, Key: records.Instances.Key()}
-		if err := earlier.Publish(t.Context(), "earlier", roster.Instance{ID: "earlier"}, time.Hour); err != nil {
-			t.Fatal(err)
-		}
-		s, signer := store{f.redis, name}, newSigner(name, b.cfg.Deploy)
-		for i := range 6 {
-			code := fmt.Sprint("unannounced ", i)
-			r, _, _ := signer.decode(f.get(s.recordKey()))
-			f.set(s.artifactKey(sum(code)), code)
-			f.set(s.recordKey(), signer.encode(r.with(Deployment{SHA256: sum(code), Bytes: len(code), Time: time.Now()}, 3)))
-			elapse(heartbeat)
-			if got := b.code(name); got != code {
-				t.Fatalf("after one heartbeat the instance runs %q, want %q", got, code)
-			}
-		}
-		b.intercept(func(*l1.RecordScript, string) error { return errUnreachable })
-		elapse(missedReports*heartbeat + time.Second)
-		if strings.Contains(f.get(s.reports().Key), b.id) {
-			t.Error("the earlier release still lists an instance three heartbeats after its crash")
 		}
 	})
 }
