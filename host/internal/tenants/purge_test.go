@@ -131,28 +131,6 @@ func TestDeletionIsIncompleteUntilEveryInstanceHasDeletedItsFiles(t *testing.T) 
 	}
 }
 
-// Release 0.3.0 reads only one position, which must not pass an unfinished removal.
-func TestSettledPositionWaitsForEveryRemoval(t *testing.T) {
-	inFleet(t, func(f *fleet) {
-		a := f.start()
-		a.put("shop", oneCache)
-		settled := func() bool {
-			f.settle()
-			reports, err := a.opts.Removals.Reports(f.Context())
-			return err == nil && reports[0].Settled == a.Position()
-		}
-		a.readOnly.Store(true)
-		a.delete("shop")
-		if settled() {
-			f.Error("the position has passed a removal whose files remain")
-		}
-		a.readOnly.Store(false)
-		if !settled() {
-			f.Error("the position does not advance")
-		}
-	})
-}
-
 func TestDeletionIncludesWhatAnEarlierTenantOfTheNameHasLeft(t *testing.T) {
 	inFleet(t, func(f *fleet) {
 		a := f.start()

@@ -84,7 +84,7 @@ type state struct {
 	Pending bool   `json:"pending,omitempty"`
 	Refusal string `json:"refusal,omitempty"` // why it cannot serve the record
 	Overlap string `json:"overlap,omitempty"` // a host, database or origin that another owner has there; it names that owner
-	// Suspended is set if it refuses the tenant's clients. Release 0.6.0 does not, even if Record says so.
+	// Suspended repeats what Record says. Without it, release 0.8.0 reports that this region ignores the suspension.
 	Suspended bool `json:"suspended,omitempty"`
 }
 

@@ -110,8 +110,6 @@ func (m *Mirror) rollout(ctx context.Context, view, name string, operator bool, 
 			r.State, r.Error = "unreachable", shown(a.err, operator)
 		case theirs.Own:
 			r.State = "differs"
-		case own.Suspended && !theirs.Suspended && catalog.Parse(theirs.Record).IsSuspended():
-			r.State, r.Error = "refused", catalog.IgnoresSuspension
 		case theirs.Refusal != "" && (theirs.Digest == own.Digest || theirs.Digest == 0):
 			r.State, r.Error = "refused", theirs.Refusal
 		case theirs.Digest != own.Digest || theirs.Pending:

@@ -16,9 +16,6 @@ const (
 	markOffset = 1 << 62
 )
 
-// IgnoresSuspension is said of an instance or a region that runs a release before 0.7.0.
-const IgnoresSuspension = "its release ignores the suspension, and still serves the tenant; upgrade it"
-
 // IsSuspended reports whether the operator has suspended the tenant.
 func (r Record) IsSuspended() bool {
 	return !r.Deleted && r.Revoked.Tokens[suspendedMark] > r.Revoked.Tokens[resumedMark]

@@ -91,7 +91,6 @@ type Queue struct {
 	purged  map[string]*catalog.Entry     // guarded by mu; the revisions that wait between steps 3 and 4
 	listed  map[string]*listing           // guarded by mu; what the records list for removal, by tenant ID
 	seen    records.Position              // guarded by mu; see Progress
-	settled records.Position              // guarded by mu; see Progress
 
 	questions     map[string]int     // guarded by mu; the number of waiting requests, by tenant ID
 	verdicts      map[string]Verdict // guarded by mu; replaced as a whole

@@ -43,25 +43,23 @@ type Progress struct {
 	Seen        records.Position `json:"seen,omitzero"`
 	Closing     []string         `json:"closing,omitempty"`
 	FilesRemain []string         `json:"filesRemain,omitempty"`
-	// Settled is like Seen without exceptions. Release 0.3.0 writes and reads only this.
-	Settled records.Position `json:"settled"`
 
-	// Basis is equal on instances that can serve the same definitions. Release 0.3.0 has none of these fields.
+	// Basis is equal on instances that can serve the same definitions.
 	Basis string `json:"basis,omitempty"`
 	// Questions are the IDs of the tenants about which it awaits the verdicts of instances with another basis.
 	Questions []string           `json:"questions,omitempty"`
 	Verdicts  map[string]Verdict `json:"verdicts,omitempty"` // by tenant ID
 	// Unstarted names the tenants whose latest loaders it does not run. Each has the reason, or "" while
-	// the loaders are being opened. Release 0.4.0 does not have this field.
+	// the loaders are being opened.
 	Unstarted map[string]string `json:"unstarted,omitempty"`
-	// Suspends is set by the releases that refuse a suspended tenant's clients. Release 0.6.0 does not.
+	// Suspends is always set. Without it, release 0.8.0 reports that this instance ignores suspensions.
 	Suspends bool `json:"suspends,omitempty"`
 }
 
 // stageOf returns the stage of a tenant's removal, whose record ends at a position.
 func (p Progress) stageOf(id string, end records.Position) stage {
 	switch {
-	case !p.Seen.Covers(end) && !p.Settled.Covers(end), slices.Contains(p.Closing, id):
+	case !p.Seen.Covers(end), slices.Contains(p.Closing, id):
 		return closing
 	case slices.Contains(p.FilesRemain, id):
 		return filesRemain
@@ -96,10 +94,7 @@ func (q *Queue) noteSeen() {
 func (q *Queue) ownReport() Progress {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.local) == 0 {
-		q.settled = q.seen
-	}
-	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Settled: q.settled, Suspends: true}
+	p := Progress{ID: q.opts.Self.ID, Host: q.opts.Self.Host, Applied: q.opts.Catalog.Position(), Seen: q.seen, Suspends: true}
 	p.Unstarted = q.unstarted() // after the position, so that it reflects every change before that
 	p.Basis, p.Questions = q.basis(), slices.Sorted(maps.Keys(q.questions))
 	if q.verdictsBasis == p.Basis {

@@ -97,7 +97,7 @@ func (q *Queue) AwaitLoaders(ctx context.Context, tenant string) {
 }
 
 // Rollout returns the state of each instance for the tenant with an ID, which must exist. It includes
-// this instance even with an error. An instance of release 0.3.0 is current once it has read the record.
+// this instance even with an error.
 func (q *Queue) Rollout(ctx context.Context, id string) ([]Rollout, error) {
 	var e *catalog.Entry
 	var end records.Position
@@ -110,8 +110,6 @@ func (q *Queue) Rollout(ctx context.Context, id string) ([]Rollout, error) {
 		for _, p := range reports {
 			v := p.Verdicts[id]
 			switch {
-			case r.IsSuspended() && !p.Suspends:
-				v = Verdict{Revision: r.Revision, Refusal: catalog.IgnoresSuspension}
 			case p.Basis == "" || r.Deleted:
 				v = Verdict{Revision: r.Revision}
 			case p.Basis == basis || p.ID == q.opts.Self.ID:
