@@ -101,11 +101,7 @@ func (d *diagnosis) text() string {
 		findings += "No findings."
 	}
 	var causes string
-	if m := d.Misses; m != nil {
-		causes = fmt.Sprintf("Misses%s: %.0f%% new, %.0f%% expired, %.0f%% invalidated, %.0f%% evicted",
-			word(m.Estimated, " (estimated from a sample)", ""), 100*m.New, 100*m.Expired, 100*m.Invalidated, 100*m.Evicted)
-	}
-	if len(d.Causes) > 0 { // release 0.5.0 has only Misses
+	if len(d.Causes) > 0 {
 		causes = "Reads that were not hits" + word(d.Misses != nil && d.Misses.Estimated, " (partly estimated from a sample)", "") + ":\n"
 	}
 	for _, c := range d.Causes {

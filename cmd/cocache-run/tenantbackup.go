@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +65,7 @@ func (i tenantImport) Run(ctx context.Context, s *streams, api *apiClient) error
 			word(done.Notes[name] != "", "; "+done.Notes[name], ""))
 	}
 	for _, name := range done.Conflicts {
-		lines = append(lines, name+": not imported: "+cmp.Or(done.Reasons[name], "another tenant has one of its hosts")) // release 0.3.0 gives no reason
+		lines = append(lines, name+": not imported: "+done.Reasons[name])
 	}
 	if i.JSON {
 		err = writeJSON(s.out, text)

@@ -32,7 +32,7 @@ type allUsage struct {
 	Time    time.Time  `json:"time"`
 	Since   time.Time  `json:"since,omitzero"`
 	Tenants []usageRow `json:"tenants"`
-	// RecentlyDeleted has the IDs that the next period must not bill as new. It is nil if the command or the service was 0.7.0.
+	// RecentlyDeleted has the IDs that the next period must not bill as new. It is nil in a stored report of release 0.7.0.
 	RecentlyDeleted []string `json:"recentlyDeleted,omitzero"`
 }
 
@@ -92,8 +92,6 @@ func (u tenantUsage) showAll(ctx context.Context, s *streams, api *apiClient) er
 	for _, t := range listed {
 		switch {
 		case t.Deleting: // addPeriods reads its final usage
-		case t.ID == "":
-			return fmt.Errorf("the service at %s must be release 0.7.0 or later to report all tenants", api.address)
 		case t.Total == nil:
 			return fmt.Errorf("the service cannot read the usage of tenant %s from Redis", escapeControls(t.Name))
 		default:
@@ -132,9 +130,6 @@ func (r *allUsage) listDeleted(ctx context.Context, api *apiClient, since time.T
 	var list struct{ Tenants []deletedTenant }
 	query := url.Values{"since": {since.Add(-deletionOverlap).Format(time.RFC3339)}}
 	_, err := api.call(ctx, request{method: http.MethodGet, path: "tenants:deleted", query: query}, &list)
-	if problemCode(err) == "not-found" {
-		return nil, nil
-	}
 	r.RecentlyDeleted = []string{}
 	for _, t := range list.Tenants {
 		if !t.Deleted.Before(r.Time.Add(-deletionOverlap)) {
@@ -147,9 +142,6 @@ func (r *allUsage) listDeleted(ctx context.Context, api *apiClient, since time.T
 // unbilled returns the deleted tenants that were created after the earlier report, as rows without usage.
 func (r *allUsage) unbilled(ctx context.Context, s *streams, api *apiClient, earlier allUsage) (rows []usageRow, _ error) {
 	deleted, err := r.listDeleted(ctx, api, earlier.Time)
-	if err == nil && r.RecentlyDeleted == nil {
-		_, _ = fmt.Fprintf(s.err, "warning: tenants that were both created and deleted in the period are left out, because the service at %s is older than 0.8.0\n", api.address)
-	}
 	known := map[string]bool{}
 	for _, id := range earlier.RecentlyDeleted {
 		known[id] = true

@@ -135,9 +135,6 @@ func (s *Service) Of(ns *Namespace) Report {
 		shares := keystats.Misses{New: m.New / sum, Expired: m.Expired / sum, Invalidated: m.Invalidated / sum, Evicted: m.Evicted / sum}
 		r.Misses = &Misses{shares, ns.KeyStats.Estimated}
 	}
-	if r.Causes == nil && e.hitRatio < 1 && ns.Traffic.Reads >= minReads {
-		r.Notes = append(r.Notes, "The causes of reads are unknown, because instances of release 0.5.0 do not report them.")
-	}
 	switch {
 	case ns.Traffic.Reads == 0 || !isCache(ns.Type):
 	case !ns.ShowKeys:

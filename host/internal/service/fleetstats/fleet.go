@@ -55,7 +55,7 @@ type Health struct {
 	Status       string `json:"status,omitempty"` // as in /readyz
 	Reason       string `json:"reason,omitempty"`
 	ReloadFailed bool   `json:"reloadFailed,omitempty"`
-	// MemoryBudget is nil for an instance from before 0.5.0, which reports no evictions either.
+	// MemoryBudget is nil for an instance without a report.
 	MemoryBudget *MemoryBudget `json:"memoryBudget,omitempty"`
 }
 

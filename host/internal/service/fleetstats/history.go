@@ -52,13 +52,13 @@ type Point struct {
 	Reads    uint64 `json:"reads,omitempty"`
 	Hits     uint64 `json:"hits,omitempty"`
 	Failures uint64 `json:"failures,omitempty"` // of reads, writes and requests through routes
-	// Loads took LoadSeconds together. Older releases report neither.
+	// Loads took LoadSeconds together.
 	Loads       uint32  `json:"loads,omitempty"`
 	LoadSeconds float32 `json:"loadSeconds,omitempty"`
 }
 
 func pointOf(a activity) Point {
-	return Point{a.Reads, a.MemoryHits + a.RedisHits, a.failedRequests() + a.FailedWrites, uint32(a.timedLoads()), float32(a.LoadMicroseconds) / 1e6}
+	return Point{a.Reads, a.MemoryHits + a.RedisHits, a.failedRequests() + a.FailedWrites, uint32(a.LoadTimes.count()), float32(a.LoadMicroseconds) / 1e6}
 }
 
 func (p Point) plus(q Point) Point {

@@ -54,7 +54,7 @@ func measuresOf(a activity) Measures {
 		MemoryHits:  float32(a.MemoryHits),
 		ReadSeconds: float32(a.ReadMicroseconds/1000) / 1000,
 		WaitSeconds: float32(a.WaitMicroseconds/1000) / 1000,
-		Loads:       float32(a.timedLoads()),
+		Loads:       float32(a.LoadTimes.count()),
 		LoadSeconds: float32(a.LoadMicroseconds) / 1e6,
 		Values:      float32(a.Values),
 		ValueBytes:  float32(a.ValueBytes),
@@ -63,9 +63,6 @@ func measuresOf(a activity) Measures {
 
 // measuresOfOrigin counts an origin's requests as Loads.
 func measuresOfOrigin(c originstats.Counts) Measures {
-	if c.Seconds == 0 && c.Slowest > 0 { // from release 0.5.0
-		return Measures{}
-	}
 	return Measures{Loads: float32(c.Requests()), LoadSeconds: c.Seconds, Refusals: float32(c.Refusals)}
 }
 

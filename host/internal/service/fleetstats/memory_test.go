@@ -27,8 +27,8 @@ func TestRefusedReportsAreShown(t *testing.T) {
 
 func TestMemoryTierCountsMissingInstances(t *testing.T) {
 	reporting := Instance{Health: Health{MemoryBudget: &MemoryBudget{1, 4}}, Traffic: &Traffic{EvictionsPerSecond: 3}}
-	olderRelease, silent := Instance{Traffic: new(Traffic)}, Instance{}
-	got := View{Instances: []Instance{reporting, olderRelease, reporting, silent}}.MemoryTier()
+	silent := Instance{}
+	got := View{Instances: []Instance{reporting, silent, reporting, silent}}.MemoryTier()
 	if want := (MemoryTier{MemoryBudget{2, 8}, 6, 2, 2}); *got != want {
 		t.Errorf("got %+v, want %+v", *got, want)
 	}

@@ -79,15 +79,8 @@ func (p *Percentiles) atMost(slowest float32) *Percentiles {
 	return &Percentiles{min(p.P50, limit), min(p.P90, limit), min(p.P99, limit)}
 }
 
-// timedLoads returns the number of loads in LoadMicroseconds. Older releases do not report that.
-func (a activity) timedLoads() uint64 {
-	if a.LoadMicroseconds == 0 {
-		return 0
-	}
-	return a.LoadTimes.count()
-}
-
-// loadBound returns the seconds that no load of u has exceeded. Older releases do not report that.
+// loadBound returns the seconds that no load of u has exceeded. The counts can include loads that SlowestLoad has
+// forgotten, because each has its own window.
 func (u usage) loadBound() float32 {
 	if u.SlowestLoad == 0 && u.LoadTimes != (histogram{}) {
 		return float32(figures.LoadBounds[len(figures.LoadBounds)-1].Seconds())

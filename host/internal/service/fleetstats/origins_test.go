@@ -39,10 +39,10 @@ func TestLoadLatencyIsPossible(t *testing.T) {
 		if got := a.view().Total; got.LoadLatency.P99 != 30 || got.MeanLoadSeconds != 30 {
 			t.Errorf("percentiles = %+v, mean %v", got.LoadLatency, got.MeanLoadSeconds)
 		}
-		a.namespaces[0].Load(50 * time.Second) // an older release does not report its slowest load
+		a.namespaces[0].Load(50 * time.Second) // but the meter of origins has no slowest load
 		time.Sleep(snapshotMaxAge)
 		if got := a.view().Total.LoadLatency; got.P99 < 50 {
-			t.Errorf("with an older release, the percentiles are %+v", got)
+			t.Errorf("without a slowest load, the percentiles are %+v", got)
 		}
 		f.pass(historyDelay)
 		if got := a.chart(operator).Minutes[historyMinutes-1]; got.Loads != 1 || got.LoadSeconds != 30 {

@@ -35,8 +35,7 @@ type Traffic struct {
 	PendingInvalidations int `json:"pendingInvalidations,omitempty"`
 	OpenCircuits         int `json:"openCircuits,omitempty"`
 
-	sum        usage
-	timedLoads uint64
+	sum usage
 }
 
 // add includes the usage of one instance, which has its own period.
@@ -53,8 +52,7 @@ func (t *Traffic) add(u usage, seconds float64) {
 	t.EvictionsPerSecond += float64(u.Evictions) / seconds
 	t.RedisLatency, t.LoadLatency = t.sum.RedisTimes.percentiles(figures.ReadBounds), t.sum.LoadTimes.percentiles(figures.LoadBounds)
 	t.LoadLatency = t.LoadLatency.atMost(t.sum.SlowestLoad)
-	t.timedLoads += u.timedLoads()
-	t.MeanLoadSeconds = float64(t.sum.LoadMicroseconds) / 1e6 / float64(max(t.timedLoads, 1))
+	t.MeanLoadSeconds = float64(t.sum.LoadMicroseconds) / 1e6 / float64(max(t.sum.LoadTimes.count(), 1))
 }
 
 // View is the fleet as one client may see it.
