@@ -35,8 +35,9 @@ func (u urlForms) isRespelled() bool {
 	return u.target != u.normal && !strings.EqualFold(u.target, u.normal)
 }
 
-// stored returns the forms that keys have. Release 0.4.0 stores a URL as it was spelled, and may share the Redis.
-func (u urlForms) stored() []string {
+// ofScript returns the forms that a script's keys have. A load function has its entry under the URL as it is spelled,
+// and a rollback can bring that function back after a handler has replaced it.
+func (u urlForms) ofScript() []string {
 	if u.target == u.normal || u.credential != noCredential {
 		return []string{u.normal}
 	}
@@ -65,9 +66,7 @@ func Invalidated(l *Loader, url string) (keys, tags []string, ok bool) {
 		return nil, nil, false
 	}
 	routes := []*Route{l.routeOf(host, target)}
-	for _, form := range routes[0].identify(target).stored() {
-		keys = append(keys, host+form)
-	}
+	keys = []string{host + routes[0].identify(target).normal}
 	if !l.OnAllHosts(url) {
 		return keys, nil, true
 	}
@@ -75,15 +74,13 @@ func Invalidated(l *Loader, url string) (keys, tags []string, ok bool) {
 		routes = append(routes, l.config.Routes.All(urlnorm.Target(pathOf(target)))...)
 	}
 	for _, route := range routes {
-		for _, form := range route.identify(target).stored() {
-			tags = append(tags, pathTag(form))
-		}
+		tags = append(tags, pathTag(route.identify(target).normal))
 	}
 	return keys, asSet(tags), true
 }
 
 // invalidatedOfScript returns the keys that may hold a URL of a script, whose keys need not be URLs. A load
-// function has its entry under the URL as it is, even with a credential, and so did a handler in release 0.5.0.
+// function has its entry under the URL as it is, even with a credential.
 func invalidatedOfScript(url string, mayBeLoad bool) []string {
 	if !strings.HasPrefix(url, "/") {
 		return []string{url}
@@ -92,7 +89,7 @@ func invalidatedOfScript(url string, mayBeLoad bool) []string {
 	if mayBeLoad && forms.normal != url {
 		return []string{url, forms.normal}
 	}
-	return forms.stored()
+	return forms.ofScript()
 }
 
 // InvalidatedKeys is Invalidated for a namespace whose loader may be a fetch handler on another instance.
@@ -121,7 +118,7 @@ func InvalidatedPrefixes(l *Loader, prefix string) []string {
 	switch {
 	case l.handler == nil:
 	case strings.HasPrefix(prefix, "/"):
-		return plainRoute.prefixForms(prefix).stored()
+		return plainRoute.prefixForms(prefix).ofScript()
 	default:
 		return []string{prefix}
 	}
@@ -136,9 +133,5 @@ func InvalidatedPrefixes(l *Loader, prefix string) []string {
 	case complete != prefix:
 		return []string{host}
 	}
-	prefixes := l.routeOf(host, target).prefixForms(target).stored()
-	for i := range prefixes {
-		prefixes[i] = host + prefixes[i]
-	}
-	return prefixes
+	return []string{host + l.routeOf(host, target).prefixForms(target).normal}
 }

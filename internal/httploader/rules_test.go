@@ -79,12 +79,12 @@ func TestKeysInLogsHaveNoCredentials(t *testing.T) {
 	}
 }
 
-func TestInvalidationsNameWhatRelease040Stores(t *testing.T) {
+func TestInvalidationsNameTheKeysSpelling(t *testing.T) {
 	l := New("", nil, Config{})
-	if keys, _, _ := Invalidated(l, "/%7ea"); !reflect.DeepEqual(keys, []string{"/~a", "/%7ea"}) {
+	if keys, _, _ := Invalidated(l, "/%7ea"); !reflect.DeepEqual(keys, []string{"/~a"}) {
 		t.Errorf("the keys are %q", keys)
 	}
-	if prefixes := InvalidatedPrefixes(l, "/%7ea/"); !reflect.DeepEqual(prefixes, []string{"/~a/", "/%7ea/"}) {
+	if prefixes := InvalidatedPrefixes(l, "/%7ea/"); !reflect.DeepEqual(prefixes, []string{"/~a/"}) {
 		t.Errorf("the prefixes are %q", prefixes)
 	}
 	keys, _, _ := Invalidated(l, "/a?token=SECRET")
