@@ -11,7 +11,6 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/dryrun"
-	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/js"
 )
@@ -31,8 +30,7 @@ func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 func (o *Opener) Resources() any { return o.resources() }
 
 func (o *Opener) resources() owner.Resources {
-	loaders, _ := o.supervisor.Budget().Unwrap().(*loadmem.Budget)
-	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler, Loaders: loaders, Code: o.code}
+	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler, Loaders: o.supervisor.Budget(), Code: o.code}
 }
 
 // SetMemoryBudget sets the memory budget of a supervised opener in bytes. 0 selects the default.

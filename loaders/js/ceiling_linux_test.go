@@ -11,7 +11,6 @@ import (
 
 	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -50,7 +49,7 @@ func TestAScriptCannotHandleTheServicesLackOfMemory(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSupervisor(t)
-			budget.Of(s.Budget()).SetCeiling(loadmem.Ceiling{Bytes: c.ceiling, Err: errNoMemory, Warn: func(string, int64) {}})
+			s.Budget().SetCeiling(loadmem.Ceiling{Bytes: c.ceiling, Err: errNoMemory, Warn: func(string, int64) {}})
 			l := open(t, js.Spec{
 				Name: "greedy.js", Source: []byte(source), Codec: "string", Isolation: c.isolation, Supervisor: s,
 				MaxMemory: c.maxMemory, Timeout: time.Minute, Capabilities: capability.Set{Fetch: fetcher},

@@ -24,7 +24,6 @@ import (
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/internal/toplevel"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/loaders/tally"
@@ -148,7 +147,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 		return nil, fmt.Errorf("open script %s: %w", s.Name, err)
 	}
 	l := &single{spec: s, gate: newGate(&s), bodies: newBodyLimiter(heavy)}
-	l.bodies.memory, l.bodies.account = budget.Of(s.Supervisor.Budget()), s.CPU
+	l.bodies.memory, l.bodies.account = s.Supervisor.Budget(), s.CPU
 	l.state.Store(new(generation))
 	start := l.startWorker
 	if s.Isolation == Trusted {

@@ -9,7 +9,6 @@ import (
 	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/child"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/worker"
 )
 
@@ -218,9 +217,8 @@ func (s *Supervisor) seatInRunningWorker(st *seat, c class) bool {
 }
 
 func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) error {
-	memory := budget.Of(s.memory)
 	options := loadmem.Options{Account: st.owner.CPU, Shared: c != class{}}
-	claim, err := memory.Claim(ctx, options, loadmem.Size{Mapped: newWorkerMemory})
+	claim, err := s.memory.Claim(ctx, options, loadmem.Size{Mapped: newWorkerMemory})
 	if err != nil {
 		return err
 	}
@@ -240,7 +238,7 @@ func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) err
 		w.cpu = p.Watch(st.owner.CPU)
 		options.Pause = func(paused bool) { sched.Hold(w.cpu, paused) }
 	}
-	w.memory = memory.Add(options)
+	w.memory = s.memory.Add(options)
 	claim.Remove()
 	w.memory.Measure()
 	s.mu.Lock()

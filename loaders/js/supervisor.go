@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/wait"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -32,7 +32,7 @@ const (
 // or threads are short.
 type Supervisor struct {
 	command []string
-	memory  *budget.Budget
+	memory  *loadmem.Budget
 	starts  chan struct{} // one element per start in progress
 	growing wait.KeyLocks // by class; held while a shared worker starts, which may wait for memory
 	spares  chan *worker.Process
@@ -60,7 +60,7 @@ type Supervisor struct {
 // budget in bytes. The caller must close it after the loaders that use it.
 func NewSupervisor(command []string, memory int64) *Supervisor {
 	s := newSupervisor()
-	s.command, s.memory = command, budget.New(memory)
+	s.command, s.memory = command, loadmem.New(memory)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
@@ -74,7 +74,7 @@ func newSupervisor() *Supervisor {
 }
 
 // Budget returns the memory budget, which other engines may share. It is nil if s is nil.
-func (s *Supervisor) Budget() *budget.Budget {
+func (s *Supervisor) Budget() *loadmem.Budget {
 	if s == nil {
 		return nil
 	}

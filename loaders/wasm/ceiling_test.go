@@ -13,16 +13,15 @@ import (
 
 	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
 var errNoMemory = fmt.Errorf("no memory: %w", loader.ErrHostResources)
 
-func withCeiling(t *testing.T, bytes int64) *budget.Budget {
-	b := budget.New(bytes)
+func withCeiling(t *testing.T, bytes int64) *loadmem.Budget {
+	b := loadmem.New(bytes)
 	t.Cleanup(b.Close)
-	budget.Of(b).SetCeiling(loadmem.Ceiling{Bytes: bytes, Err: errNoMemory, Warn: func(string, int64) {}})
+	b.SetCeiling(loadmem.Ceiling{Bytes: bytes, Err: errNoMemory, Warn: func(string, int64) {}})
 	return b
 }
 
@@ -69,7 +68,7 @@ func TestATimeoutWhileAResponseWaitsForMemoryIsNotTheOrigins(t *testing.T) {
 	capabilities, key := fetchLarge(t)
 	b := withCeiling(t, 32<<20)
 	l := mustOpen(t, Spec{Module: guestC(t), Timeout: 8 * time.Second, Budget: b, Capabilities: capabilities})
-	other, err := budget.Of(b).Claim(t.Context(), loadmem.Options{}, loadmem.Size{Mapped: 30 << 20}) // which cannot be ended
+	other, err := b.Claim(t.Context(), loadmem.Options{}, loadmem.Size{Mapped: 30 << 20}) // which cannot be ended
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,9 +20,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm/extism"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
@@ -82,7 +82,7 @@ type Spec struct {
 	// Library holds the compiled module; nil is one of this loader's own.
 	Library *Library
 	// Budget is the memory limit shared by all loaders of the process; nil is unlimited.
-	Budget *budget.Budget
+	Budget *loadmem.Budget
 	// CPU is charged for the calls and schedules them. It may be nil.
 	CPU *sched.Account
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/internal/sched"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -46,7 +45,7 @@ func limitsOf(s *Spec) poolLimits {
 		calls:     defaultMaxCalls,
 		computing: max(DefaultMaxInstances, runtime.GOMAXPROCS(0)),
 		memory:    (DefaultMaxInstances - overflowSlots) * s.MaxMemory,
-		process:   budget.Of(s.Budget),
+		process:   s.Budget,
 		account:   s.CPU,
 	}
 	if s.MaxInstances > 0 {

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/cocache/cocache/internal/loadmem"
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/budget"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -148,7 +148,7 @@ func TestHostMemoryCountsInTheBudget(t *testing.T) {
 
 func TestPoolObeysProcessBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		process := budget.New(1)
+		process := loadmem.New(1)
 		defer process.Close()
 		l, origin := openHeld(t, Spec{Module: guestC(t), Budget: process})
 		var first sync.WaitGroup
