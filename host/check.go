@@ -35,7 +35,7 @@ func Check(ctx context.Context, cfg *config.Config, o Options, offline bool) err
 	defer client.Close()
 	err = client.Probe(ctx)
 	if errors.As(err, new(*backend.EvictionError)) {
-		return exportError(err)
+		return err
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %v: %w", ErrRedis, cfg.Redis.Addresses, err)

@@ -30,40 +30,9 @@ var (
 	ErrUndelivered = registry.ErrUndelivered
 )
 
-// UnreadError means that the configuration file cannot be read.
-type UnreadError struct{ Err error }
-
-func (e *UnreadError) Error() string { return e.Err.Error() }
-func (e *UnreadError) Unwrap() error { return e.Err }
-
-// RestartError lists fields that cannot change while the service runs. Nothing was changed.
-type RestartError struct{ Fields []string }
-
-func (e *RestartError) Error() string { return (*reload.RestartError)(e).Error() }
-
-// EvictionError means that Redis may evict values of which it has the only copy.
-type EvictionError struct {
-	Policy string   // the server's maxmemory-policy
-	Stores []string // the namespaces
-
-	deployable []string // namespaces whose deployments Redis holds
-}
-
-func (e *EvictionError) Error() string {
-	return (&backend.EvictionError{Policy: e.Policy, Stores: e.Stores, Deployable: e.deployable}).Error()
-}
-
-// exportError converts the errors of the parts to the types above. Aliases would change the
-// identity of those types, which is part of the API.
-func exportError(err error) error {
-	if e, ok := errors.AsType[*reload.ReadError](err); ok {
-		return (*UnreadError)(e)
-	}
-	if e, ok := errors.AsType[*reload.RestartError](err); ok {
-		return (*RestartError)(e)
-	}
-	if e, ok := errors.AsType[*backend.EvictionError](err); ok {
-		return &EvictionError{Policy: e.Policy, Stores: e.Stores, deployable: e.Deployable}
-	}
-	return err
-}
+type (
+	// RestartError lists fields that cannot change while the service runs. Nothing was changed.
+	RestartError = reload.RestartError
+	// EvictionError means that Redis may evict values of which it has the only copy.
+	EvictionError = backend.EvictionError
+)

@@ -111,12 +111,12 @@ type Options struct {
 func Open(ctx context.Context, cfg *config.Config, o Options) (*Host, error) {
 	h, err := assemble(cfg, o)
 	if err != nil {
-		return nil, exportError(err)
+		return nil, err
 	}
 	defer context.AfterFunc(ctx, h.lifecycle.Stop)()
 	h.listeners.Serve(h.handlers) // probes are answered while the loaders are compiled
 	if err := h.reloader.Start(cfg); err != nil {
-		return nil, errors.Join(exportError(err), h.Close(), h.UndeliveredInvalidations())
+		return nil, errors.Join(err, h.Close(), h.UndeliveredInvalidations())
 	}
 	h.member.Start()
 	h.capacity.Warnings(h.lifecycle.Stopping()) // which it logs
@@ -339,5 +339,5 @@ type Reloaded struct {
 // namespace that they began with. A dry run stops after it has tried the new loaders.
 func (h *Host) Reload(ctx context.Context, dryRun bool) (Reloaded, error) {
 	done, err := h.reloader.Reload(ctx, dryRun)
-	return Reloaded{Generation: done.Generation, Changed: done.Changed}, exportError(err)
+	return Reloaded{Generation: done.Generation, Changed: done.Changed}, err
 }
