@@ -68,7 +68,7 @@ func (p plane) connect() (*apiClient, error) {
 
 // tenantAPI has the flags of the commands that tenants run against the HTTP listener.
 type tenantAPI struct {
-	Address   string `env:"COCACHE_ADDRESS" aliases:"url" default:"127.0.0.1:8080" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default ${default})."`
+	Address   string `env:"COCACHE_ADDRESS" default:"127.0.0.1:8080" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default ${default})."`
 	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN)."`
 	JSON      bool   `name:"json" help:"Print JSON."`
 }
@@ -79,7 +79,7 @@ func (t tenantAPI) connect() (*apiClient, error) {
 
 // tenantOrAdminAPI has the flags of the commands that both listeners serve, and that prefer the HTTP listener.
 type tenantOrAdminAPI struct {
-	Address   string `xor:"listener" aliases:"url" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
+	Address   string `xor:"listener" placeholder:"ADDR" help:"Address of the HTTP listener: host:port, unix:/path or https://host:port (default: COCACHE_ADDRESS or 127.0.0.1:8080)."`
 	Admin     string `xor:"listener" placeholder:"ADDR" help:"Use the admin listener at this address instead, such as that of cocache-run proxy --admin."`
 	TokenFile string `placeholder:"FILE" help:"File that contains the token (default: the token in COCACHE_TOKEN, or in COCACHE_ADMIN_TOKEN with --admin)."`
 	JSON      bool   `name:"json" help:"Print JSON."`

@@ -12,8 +12,8 @@ import (
 type tokenIssue struct {
 	oneTenant
 	Name             string   `arg:"" help:"Name of the token, which appears in logs."`
-	Scopes           []string `required:"" aliases:"scope" placeholder:"SCOPE" complete:"read,write,observe,deploy,admin,manage" help:"Permissions: read, write, observe, deploy, admin or manage."`
-	Namespaces       []string `aliases:"namespace" placeholder:"NAME" help:"Namespaces that it may access (default: all of the tenant's)."`
+	Scopes           []string `required:"" placeholder:"SCOPE" complete:"read,write,observe,deploy,admin,manage" help:"Permissions: read, write, observe, deploy, admin or manage."`
+	Namespaces       []string `placeholder:"NAME" help:"Namespaces that it may access (default: all of the tenant's)."`
 	DefaultNamespace string   `placeholder:"NAME" help:"Namespace of the keys that a Redis client sends without a prefix."`
 	Expires          string   `placeholder:"TIME" help:"RFC 3339 time after which it is rejected (default: never)."`
 	credentialFlags

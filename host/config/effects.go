@@ -72,8 +72,7 @@ func (r *reader) warnIdle(at *document.Node, usual field.Field, why string) {
 	if usual.Text != nil {
 		text, _ = usual.Text()
 	}
-	wasUsual := usual.Name == "max-http-requests" && at.Text == "16" // in copies of the reference of 0.6.0
-	if !inherited(at) && !wasUsual && (at.Text != text || len(at.Items) > 0) {
+	if !inherited(at) && (at.Text != text || len(at.Items) > 0) {
 		r.Warn(at, "has no effect: %s", why)
 	}
 }
