@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The hints name the listener's own flag and variables, and the exit codes are those of earlier releases.
+// The hints name the listener's own flag and variables.
 func TestFailuresOnBothListeners(t *testing.T) {
 	t.Parallel()
 	answer := func(status int, body string) http.HandlerFunc {

@@ -48,7 +48,7 @@ type deployment struct {
 	Region     string          `json:"region,omitempty"`
 	Message    string          `json:"message,omitempty"`
 	Subject    string          `json:"subject,omitempty"`
-	Changed    *bool           `json:"changed,omitempty"`  // only in the response to an upload, and not from release 0.6.0
+	Changed    *bool           `json:"changed,omitempty"`  // only in the response to an upload
 	Warnings   []string        `json:"warnings,omitempty"` // only in the response to an upload
 	Trials     json.RawMessage `json:"trials,omitempty"`   // likewise
 	Sample     json.RawMessage `json:"sample,omitempty"`   // likewise

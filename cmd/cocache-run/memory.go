@@ -40,7 +40,7 @@ type memoryReport struct {
 	text json.RawMessage
 }
 
-// readMemory returns an empty report if the service has none, as an earlier release or a starting instance.
+// readMemory returns an empty report if the service has none, as while it starts.
 func readMemory(ctx context.Context, api *apiClient) (m memoryReport) {
 	text, err := api.call(ctx, request{method: http.MethodGet, path: "memory"}, &m)
 	if err != nil {

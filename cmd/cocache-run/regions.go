@@ -87,7 +87,7 @@ func missingRegions(regions []regionState) error {
 	return errors.New("the change is made, but is not in effect in: " + escapeControls(strings.Join(missing, ", ")))
 }
 
-// awaitRegions polls until no region is in one of the awaited states. It returns no regions for a service of an earlier release.
+// awaitRegions polls until no region is in one of the awaited states.
 func awaitRegions(ctx context.Context, api *apiClient, r request, deadline time.Time, awaited []string) ([]regionState, error) {
 	for pause := rolloutPoll; ; pause = min(2*pause, 4*rolloutPoll) {
 		var answer struct{ Regions []regionState }

@@ -83,7 +83,7 @@ type routedNamespace struct {
 }
 
 // routeTraffic returns the namespaces whose routes have answered, those with the most 5xx first. It
-// returns none if the service reports no traffic, as an earlier release or a starting instance may.
+// returns none if the service reports no traffic, as a starting instance may.
 func routeTraffic(ctx context.Context, api *apiClient) []routedNamespace {
 	var fleet struct{ Namespaces []routedNamespace }
 	if _, err := api.call(ctx, request{method: http.MethodGet, path: "fleet"}, &fleet); err != nil {

@@ -52,7 +52,6 @@ type Request struct {
 }
 
 // StandInOrigin is the Origin for a reader that has only a key, unless a route names a host. The name cannot exist.
-// Release 0.5.0 used it for every request.
 const (
 	StandInHost   = "loader.invalid"
 	StandInOrigin = "https://" + StandInHost

@@ -1,7 +1,7 @@
 package caller
 
-// This file carries the way in which a client has spelled a fetch handler's URL, if that is not its key. Release
-// 0.5.0 and Go programs invalidate a URL as it is spelled, so the entry depends on that name too (I44).
+// This file carries the way in which a client has spelled a fetch handler's URL, if that is not its key.
+// Go programs invalidate a URL as it is spelled, so the entry depends on that name too (I44).
 
 import "context"
 

@@ -65,6 +65,6 @@ var advice = [ReasonCount]struct{ meaning, remedy string }{
 		"Have the origin name fewer headers in Vary, or headers with fewer distinct values. List a request ID in harmless-headers (--harmless-header)."},
 	ReasonBufferLimit: {"The memory for responses was in use.",
 		"Raise limits.max-buffer-bytes."},
-	ReasonPassMarker: {"An instance of release 0.3.0 found that the response cannot be shared, and recorded no reason.",
-		"Upgrade all instances to see the reason."},
+	ReasonPassMarker: {"A stored pass marker says that the response cannot be shared, but has no reason.",
+		"Invalidate the URL, and request it again to see the reason."},
 }

@@ -15,7 +15,7 @@ import (
 // negotiation stands among an entry's Vary names for the headers by which origins usually choose a
 // representation. An origin that states no lifetime was not written for a cache, and may omit them
 // from Vary. It also stands for all headers that are not known to be harmless.
-// No header can have this name, so release 0.3.0 finds no request that fits.
+// No header can have this name.
 const negotiation = ":negotiation"
 
 func (r *Request) appendNegotiation(text []byte) []byte {

@@ -97,7 +97,7 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 	if fill.validation != nil {
 		out.Header["If-None-Match"] = []string{fill.validation.ETag}
 	}
-	// A 304 must not prolong the entry of release 0.3.0.
+	// A 304 must not prolong an entry whose selector is incomplete (see trustsEarlier).
 	conditional := previous != nil && previous.Flags&flagIdentified != 0 && !d.asSent && addValidators(out.Header, *previous)
 
 	resp, err := SendFor(fill.informing(ctx), r, out, target)

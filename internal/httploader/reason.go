@@ -54,7 +54,7 @@ const (
 	ReasonTooManyVariants // MaxVariants
 	ReasonBufferLimit     // limits.max-buffer-bytes
 
-	// ReasonPassMarker is that of a marker from a release that did not record one.
+	// ReasonPassMarker is that of a stored marker without a reason.
 	ReasonPassMarker
 
 	// ReasonCount is above every Reason.

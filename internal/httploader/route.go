@@ -65,7 +65,7 @@ func (o *Options) ShapesEntries() bool {
 }
 
 // Sharing describes the settings that decide which clients share an entry. It is empty for the defaults.
-// Release 0.4.0 leaves them out of its digest, so they are not part of ShapesEntries.
+// They have a record of their own, so they are not part of ShapesEntries.
 func Sharing(o *Options) string {
 	credentials := cmp.Or(o.Credentials, PassCredentials)
 	if !o.PassHost && !o.SharePublic && credentials == PassCredentials {
@@ -128,10 +128,10 @@ func NewRoute(o Options, tagger Tagger) *Route {
 		const bytesKept = 9
 		text := fmt.Appendf(nil, "%d %d %q %q %q %q %q %q", o.TTL.Override, o.TTL.Status, asSet(o.Tags), tagSources,
 			asSet(o.Cookies.Ignore), asSet(o.Cookies.Bypass), asSet(o.Cookies.Key), asSet(o.CredentialHeaders))
-		if o.hasHeaderRules() { // without them, the digest is that of release 0.4.0
+		if o.hasHeaderRules() { // only then, so that stored digests stay valid
 			text = fmt.Appendf(text, " %t %t %q", o.NoImpliedVary, o.DropSetCookie, asSet(o.BypassHeaders))
 		}
-		if len(o.HarmlessHeaders) > 0 { // without them, it is that of release 0.5.0
+		if len(o.HarmlessHeaders) > 0 { // likewise
 			text = fmt.Appendf(text, " %q", asSet(o.HarmlessHeaders))
 		}
 		r.rules = digestOf(text).String()[:2*bytesKept]

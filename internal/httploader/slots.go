@@ -30,7 +30,7 @@ const (
 
 	// listHeader is the field of an index for each list but the shortest, which is in its selector.
 	listHeader = "Cocache-Vary"
-	// indexAudience is no request's audience. Release 0.6.0 therefore continues with the slots of the first list.
+	// indexAudience is no request's audience. No request therefore takes an index for its response.
 	indexAudience = "*"
 )
 

@@ -145,7 +145,7 @@ func (r *Request) label(h http.Header, audience string, vary []string) uint16 {
 	}
 	names := strings.Join(vary, ",")
 	text := audience + ";" + r.varyDigest(names) + ";" + names
-	if r.route.rules != "" { // release 0.3.0 takes them for a name, and then finds that no request fits
+	if r.route.rules != "" {
 		text += ";" + r.route.rules
 	}
 	h[selectorHeader] = []string{text}

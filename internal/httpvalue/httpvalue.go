@@ -19,11 +19,10 @@ import (
 const ContentType = "\x00http"
 
 // Codec is the number that an entry with a response has in place of its namespace's codec.
-// Earlier releases reload an entry of an unknown codec, and so never serve these bytes.
+// A reader reloads an entry of a codec that it does not expect, and so never serves these bytes as a value.
 const Codec byte = 4
 
-// HandlerCodec replaces Codec in an entry with FlagOfHandler. Release 0.5.0 would send such an entry to the
-// clients of any host, so it has to reload it.
+// HandlerCodec replaces Codec in an entry with FlagOfHandler. Such an entry is only for the clients of one host.
 const HandlerCodec byte = 5
 
 // IsCodec reports whether an entry with that codec number holds a response.

@@ -143,7 +143,7 @@ type Batch struct {
 	// More means that the records do not reach the log's end.
 	More    bool     `json:"more,omitempty"`
 	Records [][]byte `json:"records,omitempty"`
-	// Ages has, for each record, how long it had at most been in the log. Release 0.3.0 sends none.
+	// Ages has, for each record, how long it had at most been in the log.
 	Ages []time.Duration `json:"ages_ns,omitempty"`
 	// Summarized is the number of records that invalidate a namespace in place of its trimmed or skipped records.
 	Summarized int `json:"summarized,omitempty"`

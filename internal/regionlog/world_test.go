@@ -222,7 +222,7 @@ type follower struct {
 	stop      func()
 
 	since       atomic.Pointer[time.Time] // of all namespaces
-	withoutAges atomic.Bool               // as if the peer ran 0.3.0
+	withoutAges atomic.Bool               // the batches have no Ages
 }
 
 func (f *follower) resolve(name string) (regionlog.Target, bool) {

@@ -89,7 +89,7 @@ func (c *Cache) copyValue(ctx context.Context, key string, held *l1.Reading, to 
 	return c.verifier.RetainOne(ctx, origin, value) == nil && c.l1.PutAll(ctx, []l1.KeyFill{{Key: to, Fill: value}})[0] == nil
 }
 
-// fillIndex keeps the key's write ID, so that its dependents stay valid, also those of earlier releases. The index
+// fillIndex keeps the key's write ID, so that its dependents stay valid. The index
 // has the generation and the mark of the entry that it replaces, because nothing has checked those.
 func (c *Cache) fillIndex(ctx context.Context, key string, grant *l1.Reading, index Lookup) bool {
 	value := c.rules.Value([]byte(index.Value), index.ContentType, maxAnchorTTL)

@@ -99,7 +99,7 @@ type Witness struct {
 // Witnesses is an encoded list. Each item is a kind ('T' for a tag, 'K' for a key) and
 // then the namespace, name and ID, each after its length as an unsigned varint. Kind 'G'
 // is a key whose generation follows, as another varint. A key that ignores renewals is listed
-// twice in a row, which earlier releases take for one ordinary dependency.
+// twice in a row.
 type Witnesses string
 
 // EncodeWitnesses encodes a list.

@@ -16,7 +16,7 @@ var (
 	// Instances poll this one key often, and each record at most once per heartbeat.
 	changedKey = records.DeployChanged.Key()
 	// recentKey has the recent values of changedKey, one per line. It is read only when a poll has
-	// skipped a change. Earlier releases do not write it.
+	// skipped a change.
 	recentKey = records.DeployRecent.Key()
 )
 

@@ -39,7 +39,7 @@ func TestChangesBetweenTwoPolls(t *testing.T) {
 	announceAll("a")
 	f.set(changedKey, "v1 OLD b "+parseChange(f.get(changedKey)).id)
 	announceAll("c")
-	want("a change by an earlier release in between")
+	want("an unlisted change in between")
 
 	f.loseData()
 	announceAll("a")

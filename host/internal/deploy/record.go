@@ -24,7 +24,7 @@ type Deployment struct {
 	Invalidate bool          `json:"invalidate,omitempty"`
 	RollbackTo *uint64       `json:"rollbackTo,omitempty"`
 	Region     string        `json:"region,omitempty"` // the home region in which it was made, if there was one
-	// Release 0.6.0 drops these when it writes the record, so no decision may depend on them.
+	// A stored record may lack these, so no decision may depend on them.
 	Message string `json:"message,omitempty"`
 	Subject string `json:"subject,omitempty"` // the sub claim, if the token was a JWT
 }
@@ -40,7 +40,7 @@ type record struct {
 	// Former is the history of an earlier namespace with this name. It is kept for Inherit until the
 	// next deployment.
 	Former []Deployment `json:"former,omitempty"`
-	// These are set in a record that was last written for another region. Earlier releases drop them.
+	// These are set in a record that was last written for another region.
 	Source  Source  `json:"source,omitzero"`
 	Dispute Dispute `json:"dispute,omitzero"`
 }

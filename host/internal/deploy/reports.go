@@ -27,7 +27,7 @@ const missedReports = 3
 // report is the stored form of an Instance.
 type report struct {
 	Instance
-	// Resting marks a report that is not renewed at each heartbeat. Earlier releases ignore it.
+	// Resting marks a report that is not renewed at each heartbeat.
 	Resting bool `json:"resting,omitempty"`
 }
 

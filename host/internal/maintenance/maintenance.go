@@ -102,8 +102,8 @@ if count >= tonumber(ARGV[1]) then return {string.format('%d', left)} end
 redis.pcall('SET', KEYS[1], string.format('%d', count + 1), 'PX', string.format('%d', left))
 return {}`)
 
-// scanKey returns the key that counts the scans for a config.Namespace.TenantName. Release 0.3.0 shares
-// the count, so the key has no ID. Its slash keeps the tenant apart from those in the files.
+// scanKey returns the key that counts the scans for a config.Namespace.TenantName. The key has
+// no tenant ID. Its slash keeps the tenant apart from those in the files.
 func scanKey(tenant string) string {
 	if name := nsname.Parse(tenant).Tenant; name != "" {
 		tenant = name + "/"

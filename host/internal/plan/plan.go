@@ -114,7 +114,7 @@ func (p *Plan) fields(namespaceFields func() field.Section) field.Section {
 	return field.Section{
 		{Name: "isolation", Doc: "whether scripts share sandboxed workers with other tenants", Value: field.OneOf(&p.Isolation, "shared", "process")},
 		{Name: "code-from", Doc: "jwt accepts code only from JWTs whose rule names the tenant, and refuses inline scripts", Example: "jwt",
-			Value: field.OneOf(&p.codeFrom, "any", "jwt").When(p.RequiresJWT())}, // or the plan would differ from that of an earlier release
+			Value: field.OneOf(&p.codeFrom, "any", "jwt").When(p.RequiresJWT())}, // or the plan's digest would change
 		{Name: "defaults", Doc: "defaults for the tenants' namespaces; the top-level defaults do not apply to them",
 			Value: subtree(&p.defaults, namespaceFields, checkDefaults)},
 		{Name: "max", Doc: "maximums of the numbers, sizes and durations in the tenants' namespaces",

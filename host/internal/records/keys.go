@@ -23,7 +23,7 @@ type Kind struct {
 	Owner   Owner
 }
 
-// The table of all keys that the service keeps in Redis. Earlier releases use the same keys, so a
+// The table of all keys that the service keeps in Redis. They hold stored data, so a
 // pattern never changes. docs/internals/formats.md describes their contents.
 var (
 	// Package runtime/l1 builds these keys.
@@ -46,7 +46,6 @@ var (
 	RouteRules    = Kind{"{namespace}!route-rules", Namespace}
 	RouteAudience = Kind{"{namespace}!route-audience", Namespace}
 
-	// Earlier releases delete this key with its namespace, because it starts with that name.
 	InvalidationLog = Kind{"{namespace}!invalidations", Namespace}
 
 	Usage = Kind{"{tenant}!usage", Tenant}

@@ -20,7 +20,7 @@ import (
 
 const (
 	logPath = "/v1/region/log"
-	// maxResponseBytes leaves room for larger batches. Every release since 0.3.0 has this limit.
+	// maxResponseBytes leaves room for larger batches. Peers have the same limit.
 	maxResponseBytes = 2 * regionlog.MaxBatchBytes
 	connectTimeout   = 5 * time.Second
 	// maxIdleConnections covers the parallel downloads of deployed code.
@@ -121,7 +121,7 @@ func (c *client) refusal(status int, body []byte, scope tenant.Scope) error {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return wrongSetting("token", "%s; the peer's auth.tokens must list this token with the %s scope", answer, scope)
 	case status == http.StatusNotFound:
-		return wrongSetting("url", "%s; it must be the HTTP listener of cocache 0.3.0 or later, with a region section", answer)
+		return wrongSetting("url", "%s; it must be the HTTP listener of a cocache with a region section", answer)
 	case status >= 300 && status < 400:
 		return wrongSetting("url", "%s, and redirects are not followed; use the final URL", answer)
 	case status < 500 && status != http.StatusTooManyRequests && status != http.StatusRequestTimeout:

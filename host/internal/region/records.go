@@ -15,7 +15,7 @@ import (
 const recordsPath = "/v1/region/records"
 
 // ErrNoRecords means that a peer answers, but neither serves nor follows tenants and deployments.
-var ErrNoRecords = errors.New("has no region.home, or runs release 0.3.0; set the same region.home in every region")
+var ErrNoRecords = errors.New("has no region.home; set the same region.home in every region")
 
 // Records sends a request for a peer's records, and returns a response of at most maxBytes.
 func (r *Region) Records(ctx context.Context, peer string, query url.Values, maxBytes int) ([]byte, error) {

@@ -36,7 +36,7 @@ var (
 	errInvalidationQueued = errors.New("the invalidation has not reached Redis")
 )
 
-// ruleRecords are the records of a namespace's rules. Release 0.4.0 shares the first, and would take any addition for a change.
+// ruleRecords are the records of a namespace's rules. An addition to a stored record would count as a change, so new rules need a new one.
 var ruleRecords = [...]records.Kind{records.RouteRules, records.RouteAudience}
 
 // rules has the content of each of ruleRecords. It is zero for a namespace without an http loader.

@@ -33,7 +33,7 @@ func (b *Broadcaster) NewPublisher(namespace string, node entry.NodeID, bulk tra
 }
 
 // StartFleetPulse returns a publisher that, in a cluster, sends an additional pulse on a channel that
-// all instances share. Earlier releases do not know that channel, so it does not replace the other pulse.
+// all instances share. It does not replace the other pulse.
 func (b *Broadcaster) StartFleetPulse(node entry.NodeID) *Publisher {
 	p := b.NewPublisher("!pulse", node, transport.BulkLimiter{})
 	p.fleet = true

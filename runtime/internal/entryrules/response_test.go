@@ -18,7 +18,7 @@ func TestResponsesCannotBeForged(t *testing.T) {
 	for _, c := range []policy.Codec{policy.JSON, policy.String, policy.Msgpack, policy.Raw} {
 		r := Rules{Policy: policy.Policy{Codec: c}.WithDefaults()}
 		f, err := r.Loaded(loader.Result{Value: value, ContentType: httpvalue.ContentType})
-		if err != nil || !r.Reads(f.Body.Codec) || f.Body.Codec == codec.ID(c) { // which an earlier release would serve
+		if err != nil || !r.Reads(f.Body.Codec) || f.Body.Codec == codec.ID(c) { // under which it would be served as a value
 			t.Errorf("%s: stored with codec %d, %v", c, f.Body.Codec, err)
 		}
 		if _, err := r.Loaded(loader.Result{Value: bytes.Replace(value, []byte("Xxx"), []byte("Set"), 1), ContentType: httpvalue.ContentType}); err == nil {

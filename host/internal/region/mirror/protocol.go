@@ -57,7 +57,7 @@ type message struct {
 	Status *Follower     `json:"status,omitempty"`
 	State  *state        `json:"state,omitempty"`
 	Usage  *usage.Report `json:"usage,omitempty"`
-	// Slots accompanies the view status, and names the databases that the sender replicates. Release 0.4.0 omits it.
+	// Slots accompanies the view status, and names the databases that the sender replicates.
 	Slots []string `json:"slots,omitzero"`
 	// Failure accompanies State, if the sender cannot copy from its home region.
 	Failure string `json:"failure,omitempty"`

@@ -41,8 +41,7 @@ func remoteDatabases(cfg *config.Config, namespaces []config.Namespace) (names [
 }
 
 // slotCheck returns a function that fails for a database that no peer replicates. It asks the peers at most once.
-// A peer that does not say may replicate any database: a failed link is reported as such, and release 0.4.0
-// refuses the rules that it cannot apply.
+// A peer that does not answer may replicate any database, and its failed link is reported elsewhere.
 func (m *Mirror) slotCheck(ctx context.Context, cfg *config.Config) func(databases []string) error {
 	answers := sync.OnceValue(func() []answer { return m.askAll(ctx, cfg, url.Values{"view": {viewStatus}}) })
 	return func(databases []string) error {

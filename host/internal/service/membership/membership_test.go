@@ -234,14 +234,14 @@ func TestInstanceThatLeavesAQueueVanishes(t *testing.T) {
 	})
 }
 
-func TestLineOfTheEarlierReleaseVanishes(t *testing.T) {
+func TestLineWithoutAHostVanishes(t *testing.T) {
 	inBothModes(t, "crash", func(f *fleet) {
 		f.storeOldLine(0)
 		f.wantVanished("old", f.start("a", ""))
 	})
 }
 
-// storeOldLine stores the line of the instance "old" as release 0.6.0 does.
+// storeOldLine stores the line of the instance "old", which has no host.
 func (f *fleet) storeOldLine(age time.Duration) {
 	line := fmt.Sprintf("v1 old config first %d 0 0", time.Now().Add(-age).Unix())
 	if err := records.Setter("set", 0)(f.Context(), f.redis, records.Members.Key(), line); err != nil {

@@ -1,6 +1,6 @@
 package membership
 
-// This file has the formats, which release 0.6.0 shares (docs/internals/formats.md).
+// This file has the stored formats (docs/internals/formats.md).
 
 import (
 	"context"
@@ -19,12 +19,12 @@ import (
 const (
 	// recordTTL is the longest time for which all instances can be down, and still learn of one that has vanished.
 	recordTTL = 7 * 24 * time.Hour
-	// noDeadline keeps release 0.6.0 from giving a line a deadline, at which it would sweep.
+	// noDeadline fills two fields of a line that no reader uses.
 	noDeadline = "9999999999 0"
 
 	// markerSuffix ends the name of the file by which an instance asks to be replaced.
 	markerSuffix = ".stopped"
-	// markerContent names no primaries, so release 0.6.0 does not sweep if they have changed.
+	// markerContent is a marker's format. Readers use only the file's name.
 	markerContent = "v1 0"
 )
 
@@ -45,7 +45,7 @@ func (l line) encode() string {
 }
 
 func decodeLine(text string) line {
-	var fields [8]string // release 0.6.0 omits the host, also from the lines of others
+	var fields [8]string // a stored line may lack the host
 	copy(fields[:], strings.Split(text, " "))
 	renewed, _ := strconv.ParseInt(fields[4], 10, 64) // a damaged line counts as an old one
 	return line{id: fields[1], config: fields[2], primaries: fields[3], renewed: renewed, host: fields[7]}

@@ -7,7 +7,7 @@ import (
 	"github.com/cocache/cocache/host/figures"
 )
 
-// The expected text has the field names that release 0.3.0 reads in another instance's report.
+// The expected text has the field names that other instances read in a report.
 func TestDefinitions(t *testing.T) {
 	c := Of(figures.Figures{
 		Reads: map[string]map[string]uint64{

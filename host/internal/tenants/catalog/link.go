@@ -18,8 +18,7 @@ import (
 const linkFormat = 1
 
 // Link ties the records that one tenant has in several regions together. Each region keeps its own
-// Record.ID, so a tenant that is linked later keeps its data. Release 0.3.0 ignores the link, and drops
-// it when it writes the record.
+// Record.ID, so a tenant that is linked later keeps its data.
 type Link struct {
 	Format int `json:"v"`
 	// ID is the same in every region. It is empty for a tenant that was never copied.
@@ -33,7 +32,7 @@ type Link struct {
 	Forked int64 `json:"forked,omitempty"`
 	// Former is the ID that the tenant had until it was changed in a region without a home region.
 	Former string `json:"former,omitempty"`
-	// Removed tells a revocation from a loss (see loss.go). Release 0.4.0 ignores it, and drops it when it writes the record.
+	// Removed tells a revocation from a loss (see loss.go).
 	Removed []int64 `json:"removed,omitempty"`
 }
 
@@ -152,7 +151,7 @@ func (r Record) SharedDigest() uint64 {
 		for _, name := range slices.Sorted(maps.Keys(r.Secrets)) {
 			write(name, r.Secrets[name].Updated)
 		}
-		if r.IsSuspended() { // otherwise the digest is that of release 0.6.0
+		if r.IsSuspended() { // only then, so that stored digests stay valid
 			write(suspendedMark)
 		}
 	}

@@ -39,7 +39,7 @@ func merge(later, earlier Record) (_ Record, changed bool) {
 			changed = r.addUnseen(earlier) || changed
 		}
 		changed = r.Link.see(earlier.Link.Seen) || changed
-		changed = r.listRemoved(earlier) || changed // release 0.5.0 revokes without listing
+		changed = r.listRemoved(earlier) || changed // a stored record may lack the list
 	}
 	changed = r.revoke(earlier.Revoked) || changed
 	changed = r.keepGenerations(earlier) || changed

@@ -23,7 +23,7 @@ type Record struct {
 	// Purge lists removed namespaces whose data may still exist.
 	Purge []string `json:"purge,omitempty"`
 	// PurgeAfter, unless 0, postpones their removal. DropsSince is the start of the minute in which further
-	// removals are postponed. Release 0.3.0 ignores both, and drops them when it writes the record.
+	// removals are postponed.
 	PurgeAfter int64 `json:"purgeAfter,omitempty"`
 	DropsSince int64 `json:"dropsSince,omitempty"`
 
@@ -40,23 +40,22 @@ type Record struct {
 	Replicated bool            `json:"replicated,omitempty"` // it has invalidate-on rules
 
 	// Added has the revision that added each namespace, except for those that the tenant began with.
-	// Release 0.3.0 ignores it, and drops it when it writes the record.
 	Added map[string]int64 `json:"added,omitempty"`
 	// Dropped has the revision that last removed a namespace of each name, if the tenant was linked then.
-	// The name "" stands for those that it no longer lists. Release 0.3.0 treats it like Added.
+	// The name "" stands for those that it no longer lists.
 	Dropped map[string]int64 `json:"dropped,omitempty"`
 
 	Tokens  []Token           `json:"tokens,omitempty"`
 	Secrets map[string]Secret `json:"secrets,omitempty"`
 	Revoked Revocations       `json:"revoked,omitzero"`
-	// Former has the latest tokens that have left the record. Release 0.6.0 ignores it, and drops it when it writes the record.
+	// Former has the latest tokens that have left the record.
 	Former []FormerToken `json:"former,omitempty"`
 
 	// Changes counts the tenant's own changes in the minute that began at ChangesSince.
 	Changes      int   `json:"changes,omitempty"`
 	ChangesSince int64 `json:"since,omitempty"`
 
-	// These are set only in regions with a home region. Release 0.3.0 drops them when it writes the record.
+	// These are set only in regions with a home region.
 	Link Link `json:"link,omitzero"`
 	// Adopted is the last revision in which the tenant was this region's own. Decided is set if the
 	// operator has ended that, so that the home region's deployments may replace this region's.
@@ -64,7 +63,7 @@ type Record struct {
 	Decided bool   `json:"decided,omitempty"`
 	Unsent  Unsent `json:"unsent,omitzero"`
 	// Generations has the revision in which this region last discarded the values of each cache (see
-	// DiscardReplaced). Release 0.4.0 ignores it, and drops it when it writes the record.
+	// DiscardReplaced).
 	Generations map[string]int64 `json:"generations,omitempty"`
 }
 

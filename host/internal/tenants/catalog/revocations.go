@@ -22,7 +22,6 @@ const (
 )
 
 // Revocations lists the revoked tokens of the tenants that have had one name. Its map is never modified.
-// Release 0.5.0 ignores the list, and drops it when it writes the record.
 type Revocations struct {
 	Format int `json:"v"`
 	// Tenant is a digest of the name, because the record of a deleted tenant loses that.

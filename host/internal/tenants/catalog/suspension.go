@@ -3,8 +3,7 @@ package catalog
 // This file stores a tenant's suspension as two marks in its list of revocations: the revisions of the latest
 // suspension and of the latest resumption. The later one decides.
 //
-// A field of its own would be dropped by release 0.6.0 whenever that writes the record. That release does keep
-// the list, and joins two lists by their higher revisions in every merge, import and copy between regions.
+// Every merge, import and copy between regions joins two lists by their higher revisions, so none loses a mark.
 
 import "time"
 

@@ -278,7 +278,7 @@ func (q *Queue) complete(purged catalog.Record) error {
 }
 
 // Deleted deletes at once what a deleted tenant has under its name alone, because the name is free
-// before the removal is complete. It also archives the usage, which an instance of release 0.3.0 would delete.
+// before the removal is complete. It also archives the usage.
 func (q *Queue) Deleted(ctx context.Context, tenant, id string) {
 	_ = q.opts.Storage.ForgetScans(ctx, tenant, id) // otherwise the count expires within a minute
 	_ = q.opts.Usage.Delete(ctx, tenant, id)        // the removal repeats it

@@ -30,8 +30,8 @@ const (
 	sentBytes
 	receivedBytes
 	adminRequests
-	hits        // release 0.6.0 keeps them, but does not count its own
-	servedBytes // likewise in 0.6.0 and 0.7.0
+	hits        // a stored record may end before this count
+	servedBytes // or before this one
 	countsPerNamespace
 )
 

@@ -4,7 +4,7 @@
 --   1 SINCE UPDATED
 --   i INSTANCE BATCH TIME   the latest batch of each instance that wrote in the last hour
 --   n NAMESPACE COUNT...    the sums; a later release may append more counts
---   u TOKEN MINUTE          the last use of each token, in minutes since 1970; release 0.6.0 drops these lines
+--   u TOKEN MINUTE          the last use of each token, in minutes since 1970
 -- ARGV[1]  the instance
 -- ARGV[2]  the batch's number, which grows
 -- ARGV[3]  the batch, as lines "n NAMESPACE COUNT..." and "u TOKEN MINUTE"
