@@ -53,9 +53,12 @@ func benchmarkLoad(b *testing.B, s js.Spec) {
 
 // BenchmarkStart is what a call costs whose worker was killed before.
 func BenchmarkStart(b *testing.B) {
-	spec := &worker.Spec{Command: workerCommand, Name: "a.ts", Source: []byte(small), MaxMemory: 64 << 20}
+	spec := &worker.Spec{Name: "a.ts", Source: []byte(small), MaxMemory: 64 << 20}
 	for b.Loop() {
-		p, err := worker.Start(b.Context(), spec)
+		p, err := worker.StartSpare(b.Context(), workerCommand)
+		if err == nil {
+			err = p.Load(b.Context(), spec)
+		}
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -40,7 +40,7 @@ func FuzzWebAPIs(f *testing.F) {
 	}
 	rt := goja.New()
 	values := encode.New(rt, 0, nil)
-	web.Install(rt, web.NewPlatformFor(string(source)), values, nil)
+	web.NewRealm(rt, web.NewPlatformFor(string(source)), values, nil, nil)
 	if _, err := rt.RunScript("properties.js", string(source)); err != nil {
 		f.Fatal(err)
 	}

@@ -13,12 +13,7 @@ import (
 // another.
 type Own func(name string, builtin goja.Value) goja.Value
 
-// Install gives a fresh runtime its global object. own may be nil.
-func Install(rt *goja.Runtime, p *Platform, vs *encode.Values, own Own) {
-	NewRealm(rt, p, vs, own, nil)
-}
-
-// NewRealm is like Install, and connects the APIs that do I/O to a host.
+// NewRealm gives a fresh runtime its global object, and connects the APIs that do I/O to a host. own and host may be nil.
 func NewRealm(rt *goja.Runtime, p *Platform, vs *encode.Values, own Own, host Host) *Realm {
 	g := &global{Realm: Realm{natives: natives{rt, vs}, platform: p, host: host, created: time.Now(), builtin: rt.GlobalObject()}, own: own, given: map[string]bool{}}
 	g.object = rt.CreateObject(rt.NewDynamicObject(g))

@@ -15,7 +15,7 @@ import (
 func resultOf(t *testing.T, expression string) string {
 	t.Helper()
 	rt := goja.New()
-	web.Install(rt, web.NewPlatformFor(expression), encode.New(rt, 0, nil), nil)
+	web.NewRealm(rt, web.NewPlatformFor(expression), encode.New(rt, 0, nil), nil, nil)
 	v, err := rt.RunString("try { String(" + expression + ") } catch (e) { String(e) }")
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,7 @@ func runOn(t *testing.T, platform *Platform, script string, prepare func(*goja.R
 	t.Helper()
 	rt := goja.New()
 	prepare(rt)
-	Install(rt, platform, encode.New(rt, 0, nil), nil)
+	NewRealm(rt, platform, encode.New(rt, 0, nil), nil, nil)
 	v, err := rt.RunString(script)
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestLongMatchesEqualTheEngines(t *testing.T) {
 			}
 			log.map((entry) => JSON.stringify(entry)).join("\n")`
 		got := strings.Split(runOn(t, NewPlatformFor(script), script, func(*goja.Runtime) {}), "\n")
-		want := strings.Split(runOn(t, NewPlatform(), script, func(*goja.Runtime) {}), "\n")
+		want := strings.Split(runOn(t, NewPlatformFor(""), script, func(*goja.Runtime) {}), "\n")
 		for i := range want {
 			if got[i] != want[i] {
 				t.Fatalf("%s, result %d: got %s, want %s", word, i, got[i], want[i])

@@ -54,7 +54,7 @@ func compareWithNode(t *testing.T, script string) {
 func (c comparison) run(t *testing.T) {
 	const maxReported = 8
 	rt := goja.New()
-	web.Install(rt, web.NewPlatformFor(c.Function), encode.New(rt, 0, nil), nil)
+	web.NewRealm(rt, web.NewPlatformFor(c.Function), encode.New(rt, 0, nil), nil, nil)
 	if _, err := rt.RunString("const compared = " + c.Function); err != nil {
 		t.Fatal(err)
 	}

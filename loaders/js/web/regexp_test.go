@@ -38,7 +38,7 @@ func TestPatchesKeepTheEnginesFastPaths(t *testing.T) {
 			const results = [text.split(/\r?\n/), text.match(/\d/g), text.replace(/(,)/g, "")]
 			results.map((result) => result.length).join()`
 		rt := goja.New()
-		Install(rt, NewPlatformFor(script), encode.New(rt, 0, nil), nil)
+		NewRealm(rt, NewPlatformFor(script), encode.New(rt, 0, nil), nil, nil)
 		timeout := time.AfterFunc(30*time.Second, func() { rt.Interrupt("timeout") })
 		if v, err := rt.RunString(script); err != nil || v.String() != "50001,50000,1800000" {
 			t.Errorf("%s: got %v, %v", use, v, err)

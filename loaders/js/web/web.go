@@ -29,7 +29,7 @@ const Source = "platform.js"
 // needed. It may be shared.
 type Platform struct {
 	// ShowsStandIns makes missing functions, classes and locales look present. They throw when they are used.
-	// Set it before the first Install.
+	// Set it before the first NewRealm.
 	ShowsStandIns bool
 
 	byName   map[string]compiledPart
@@ -46,9 +46,6 @@ type compiledPart struct {
 	part
 	program func() *goja.Program // returns nil for a part without a script
 }
-
-// NewPlatform is ready for use.
-func NewPlatform() *Platform { return NewPlatformFor("") }
 
 // NewPlatformFor returns a Platform that also patches the built-in objects
 // whose members the script's source mentions.
@@ -125,17 +122,4 @@ func compile(name string) (*goja.Program, error) {
 		return nil, err
 	}
 	return goja.CompileAST(tree, true)
-}
-
-// BuildsPatterns is true for a script that may make a regular expression of a
-// text.
-//
-// Deprecated: patterns no longer need a check before the script runs.
-func BuildsPatterns(script string) bool {
-	for _, name := range []string{"RegExp", "constructor", "match", "search"} {
-		if strings.Contains(script, name) {
-			return true
-		}
-	}
-	return false
 }

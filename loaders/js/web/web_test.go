@@ -12,7 +12,7 @@ import (
 func eval(t *testing.T, src string) string {
 	t.Helper()
 	rt := goja.New()
-	web.Install(rt, web.NewPlatform(), encode.New(rt, 0, nil), nil)
+	web.NewRealm(rt, web.NewPlatformFor(""), encode.New(rt, 0, nil), nil, nil)
 	v, err := rt.RunString("try { String(" + src + ") } catch (e) { 'throws ' + e.name }")
 	if err != nil {
 		t.Fatal(err)

@@ -46,8 +46,6 @@ var checkLimit = child.CheckLimit
 
 // Spec is what a process runs.
 type Spec struct {
-	// Command is the program and its arguments; it calls Serve.
-	Command []string
 	// Name and Source are those of guest.Compile.
 	Name   string
 	Source []byte
@@ -109,13 +107,8 @@ type callTable struct {
 	limits     wire.Limits // sufficient for the largest call so far
 }
 
-// Start starts a process and has it compile the script. It fails with what is
-// wrong with the script, or with ctx's error.
-func Start(ctx context.Context, spec *Spec) (*Process, error) {
-	return startAnd(spec.Command, func(p *Process) error { return p.Load(ctx, spec) })
-}
-
 // StartSpare starts a process without a script and warms it up, so that Load is fast.
+// command is the program and its arguments; it calls Serve.
 func StartSpare(ctx context.Context, command []string) (*Process, error) {
 	return startAnd(command, func(p *Process) error {
 		_, err := p.prepare(ctx, 0, &wire.Warm{}, "start worker", startTime)

@@ -125,8 +125,8 @@ func (h *counting) Log(_ context.Context, _ slog.Level, line string) {
 
 func start(t *testing.T, role string) *Process {
 	t.Helper()
-	p, err := Start(t.Context(), &Spec{
-		Command: []string{"/proc/self/exe", role}, Name: "a.js", Source: []byte(`function load(key) { for (; key === "spin";) {} return 1 }`),
+	p, err := startLoaded(t.Context(), []string{"/proc/self/exe", role}, &Spec{
+		Name: "a.js", Source: []byte(`function load(key) { for (; key === "spin";) {} return 1 }`),
 		Script: guest.Script{Codec: "json", MaxOutput: 1 << 20}, MaxMemory: 64 << 20,
 	})
 	if err != nil {
@@ -229,10 +229,15 @@ func TestEndsWithItsHost(t *testing.T) {
 func TestNeverReady(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if _, err := Start(ctx, &Spec{Command: []string{"/proc/self/exe", "silent"}}); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := startLoaded(ctx, []string{"/proc/self/exe", "silent"}, &Spec{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("error = %v", err)
 	}
-	if _, err := Start(t.Context(), &Spec{Command: []string{t.TempDir() + "/missing"}}); !errors.Is(err, os.ErrNotExist) {
+	if _, err := startLoaded(t.Context(), []string{t.TempDir() + "/missing"}, &Spec{}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("error = %v", err)
 	}
+}
+
+// startLoaded starts a process and has it compile the script.
+func startLoaded(ctx context.Context, command []string, spec *Spec) (*Process, error) {
+	return startAnd(command, func(p *Process) error { return p.Load(ctx, spec) })
 }

@@ -17,8 +17,8 @@ import (
 
 func startScript(t *testing.T, source string) *Process {
 	t.Helper()
-	p, err := Start(t.Context(), &Spec{
-		Command: []string{os.Args[0], "worker"}, Name: "a.js", Source: []byte(source),
+	p, err := startLoaded(t.Context(), []string{os.Args[0], "worker"}, &Spec{
+		Name: "a.js", Source: []byte(source),
 		Script: guest.Script{Codec: "json", MaxOutput: 1 << 20}, MaxMemory: 16 << 20,
 	})
 	if err != nil {
@@ -102,7 +102,7 @@ func TestDescriptorShortageIsTheHostsFailure(t *testing.T) {
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: old.Max}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Start(t.Context(), &Spec{Command: []string{os.Args[0], "worker"}})
+	_, err := startLoaded(t.Context(), []string{os.Args[0], "worker"}, &Spec{})
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &old); err != nil {
 		t.Fatal(err)
 	}

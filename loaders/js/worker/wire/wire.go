@@ -134,14 +134,6 @@ func (c *Conn) Wait() error {
 	return nil
 }
 
-// Broken is true once a message could not be sent: the other end may have a part
-// of it, and understands no further one.
-func (c *Conn) Broken() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.broken
-}
-
 // Receive reads the next message of a host.
 func (c *Conn) Receive() (Message, error) { return c.ReceiveWithin(unlimited) }
 
