@@ -43,7 +43,6 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/account"
 	"github.com/cocache/cocache/host/internal/tenants/capacity"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
-	"github.com/cocache/cocache/host/internal/tenants/owner"
 	"github.com/cocache/cocache/host/internal/tenants/purge"
 	"github.com/cocache/cocache/host/internal/tenants/quota"
 	"github.com/cocache/cocache/host/internal/tenants/usage"
@@ -153,7 +152,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	budgets := reload.MemorySettings(cfg, h.backend)
 	h.local = memory.NewLocal(budgets, log)
 	h.loaders.SetBufferBudget(budgets.BufferBytes)
-	resources, _ := h.loaders.Resources().(owner.Resources)
+	resources := h.loaders.Resources()
 	h.local.LimitLoaders(resources.Loaders)
 	h.local.CountCode(resources.Code)
 	h.loaders.LendMemory(h.local.ReserveForLoader)

@@ -17,8 +17,8 @@ import (
 // Route serves a host and a path from a namespace.
 type Route = routes.Spec
 
-// RouteRules returns what an http loader needs to apply its routes' rules to keys, or nil. Only package loading can use the result.
-func (l *Loader) RouteRules() any {
+// RouteRules returns what an http loader needs to apply its routes' rules to keys, or nil.
+func (l *Loader) RouteRules() httploader.Routes {
 	if l.routes == nil {
 		return nil
 	}

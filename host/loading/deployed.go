@@ -55,10 +55,10 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 	}
 	defer freeSlot()
 	defer o.reserveMemory(ctx, l, how).release() // for the compiler
-	cpu := cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
+	cpu := cpuSettingsOf(ns).account(o.scheduler, o.Resources().Of(ns).Turns, how.check)
 	var peak atomic.Int64
 	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{
-		Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu, Budget: o.resources().Loaders, Stored: !how.check, Peak: &peak,
+		Timeout: limits.CompileTimeout, Memory: limits.CompileMemory, CPU: cpu, Budget: o.Resources().Loaders, Stored: !how.check, Peak: &peak,
 	})
 	cpu.Excuse()
 	cpu.Close()
@@ -67,7 +67,7 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		freeSlot()
 	} else if err == nil { // decoding a module here can take as much memory as compiling it did
 		var decoding *loadmem.Holder
-		decoding, err = o.resources().Loaders.Claim(ctx, loadmem.Options{Account: cpu, Stored: !how.check}, loadmem.HeapOf(peak.Load()))
+		decoding, err = o.Resources().Loaders.Claim(ctx, loadmem.Options{Account: cpu, Stored: !how.check}, loadmem.HeapOf(peak.Load()))
 		defer decoding.Remove()
 	}
 	if err != nil {

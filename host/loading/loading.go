@@ -225,7 +225,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	}
 	spec.BehindHTTPCache = !how.check
 	if spec.HTTP != nil {
-		spec.HTTP.Buffers = o.resources().Of(ns).Buffers
+		spec.HTTP.Buffers = o.Resources().Of(ns).Buffers
 	}
 	if how.check && js.Isolation(spec.Isolation) == js.Shared {
 		// A worker of its own can be measured, slowed down and killed without affecting other tenants.
@@ -238,7 +238,7 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 		s.neighbours = &neighbours{allowed: allowed}
 		spec.Namespaces = s.neighbours
 	}
-	s.cpu = cpuSettingsOf(ns).account(o.scheduler, o.resources().Of(ns).Turns, how.check)
+	s.cpu = cpuSettingsOf(ns).account(o.scheduler, o.Resources().Of(ns).Turns, how.check)
 	spec.CPU = s.cpu
 	s.memory = o.reserveMemory(ctx, ns.Code(), how)
 	var err error

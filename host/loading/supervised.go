@@ -26,10 +26,8 @@ func NewSupervisedOpener(log *slog.Logger, worker []string) *Opener {
 	return o
 }
 
-// Resources returns what the loaders share with the host's requests. Its type is internal.
-func (o *Opener) Resources() any { return o.resources() }
-
-func (o *Opener) resources() owner.Resources {
+// Resources returns what the loaders share with the host's requests.
+func (o *Opener) Resources() owner.Resources {
 	return owner.Resources{Buffers: o.buffers, CPU: o.scheduler, Loaders: o.supervisor.Budget(), Code: o.code}
 }
 

@@ -153,7 +153,7 @@ func (r *Registry) InvalidateChangedRules(ctx context.Context, tenant string, be
 		if ns.Loader == nil || ns.Loader.HTTP == nil {
 			return rules{}
 		}
-		routes, _ := ns.Loader.RouteRules().(httploader.Routes)
+		routes := ns.Loader.RouteRules()
 		return rulesOf(routes)
 	}
 	for _, ns := range after {
