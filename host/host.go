@@ -229,7 +229,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	return h, nil
 }
 
-// Run serves until ctx ends or Drain is called. The service then reports that it is not ready,
+// Run serves until ctx ends or it is drained. The service then reports that it is not ready,
 // keeps serving for shutdown.delay while it sends connected clients away, and finishes running
 // requests for up to shutdown.timeout. Cutting off slower requests is not an error.
 func (h *Host) Run(ctx context.Context) error {
@@ -271,9 +271,6 @@ func (h *Host) startBackgroundTasks() (stop func()) {
 	tasks.Go(func() { h.systemd.Watch(ctx, h.operator.CheckAlive) })
 	return func() { cancel(); tasks.Wait() }
 }
-
-// Drain makes Run shut down gracefully, and cancels a running reload. It returns at once.
-func (h *Host) Drain() { h.lifecycle.Stop() }
 
 // Close stops the parts in the reverse order of their dependencies, so that the namespaces release
 // their leases while Redis is connected. Running work and queued invalidations get what Run has

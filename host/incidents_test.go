@@ -238,9 +238,17 @@ func TestEveryCauseHasAnIncident(t *testing.T) {
 			}
 		}
 	}
-	for _, c := range cause.Codes {
+	for _, c := range reportedCauses {
 		if !staged[c] {
 			t.Errorf("no incident has the cause %s", c)
 		}
 	}
+}
+
+// reportedCauses lists all causes that a report can have.
+var reportedCauses = []cause.Cause{
+	cause.New, cause.Expired, cause.Invalidated, cause.Evicted, cause.Variant, cause.Unfilled, cause.Reloaded, cause.Stale,
+	cause.NoStore, cause.Setting, cause.Unstorable, cause.FillFailed, cause.Bypass, cause.NotCached, cause.Credentials, cause.Personal,
+	cause.OriginError, cause.ErrorResponse, cause.LoaderError, cause.Timeout, cause.CircuitOpen,
+	cause.RedisError, cause.Limit, cause.Refused, cause.Invalid, cause.Canceled,
 }

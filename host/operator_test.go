@@ -22,7 +22,15 @@ func (s *service) operate(method, path string, into any) error {
 		s.t.Fatal(err)
 	}
 	defer c.Close()
-	return c.Ask(context.Background(), method, path, into)
+	resp, err := c.Do(context.Background(), method, "/admin/v1/"+path, nil, nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if into == nil {
+		return nil
+	}
+	return json.NewDecoder(resp.Body).Decode(into)
 }
 
 // An operator sees what runs, and changes it.

@@ -158,7 +158,9 @@ func TestReloadOfTheSizeOfSets(t *testing.T) {
 // A service that is about to end takes no other configuration.
 func TestReloadWhileItEnds(t *testing.T) {
 	s := serve(t, "  a: "+script("", "export const load = key => `old`"))
-	s.host.Drain()
+	if err := s.operate("POST", "drain", nil); err != nil {
+		t.Fatal(err)
+	}
 	s.until(func(string) bool {
 		_, err := s.host.Reload(t.Context(), false)
 		return errors.Is(err, host.ErrEnding)

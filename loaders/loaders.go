@@ -130,11 +130,8 @@ type Limits struct {
 type Loader interface {
 	loader.Loader
 	Close() error
-	Figures() Figures
+	Figures() tally.Figures
 }
-
-// Figures are an open loader's, whatever its engine.
-type Figures = tally.Figures
 
 // Open compiles and checks a loader, so that a broken one is refused before it
 // serves.
@@ -269,7 +266,7 @@ func (g guarded) IsHandler() bool {
 	return ok && script.IsHandler()
 }
 
-func (g guarded) Figures() Figures {
+func (g guarded) Figures() tally.Figures {
 	f := g.Loader.Figures()
 	f.CPUTime = g.cpu.CPUTime()
 	f.StandbyQueries, f.StandbyFallbacks = g.databases.StandbyCounts()

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/tests/support/luaheader"
 )
 
 var scripts = map[string]string{
@@ -45,7 +47,7 @@ func TestEveryFileIsEmbeddedUnderItsVerb(t *testing.T) {
 func TestEveryHeaderStatesItsContract(t *testing.T) {
 	invariant := regexp.MustCompile(`^I[1-9][0-9]?$`)
 	for verb, source := range scripts {
-		h, err := ParseHeader(source)
+		h, err := luaheader.Parse(source)
 		if err != nil {
 			t.Errorf("%s: %v", verb, err)
 			continue
@@ -69,7 +71,7 @@ func TestEveryHeaderStatesItsContract(t *testing.T) {
 func TestEveryReplyOfTheBodyStandsInTheHeaderAndBack(t *testing.T) {
 	reply := regexp.MustCompile(`return \{'([a-z-]+)'`)
 	for verb, source := range scripts {
-		h, err := ParseHeader(source)
+		h, err := luaheader.Parse(source)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,16 +114,16 @@ local x = 1
 `
 
 func TestParseHeader(t *testing.T) {
-	want := Header{Verb: "verb", Keys: []string{"entry"}, Args: []string{"token", "ttl"},
+	want := luaheader.Header{Verb: "verb", Keys: []string{"entry"}, Args: []string{"token", "ttl"},
 		Replies: map[string][]string{"stored": {"now"}, "held": {"now", "left"}}, Keeps: []string{"I1", "I12"}}
-	if got, err := ParseHeader(good); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := luaheader.Parse(good); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
 	}
-	variadic, err := ParseHeader(strings.Replace(good, "1 entry", "* entry", 1))
+	variadic, err := luaheader.Parse(strings.Replace(good, "1 entry", "* entry", 1))
 	if err != nil || !variadic.Variadic || !slices.Equal(variadic.Keys, []string{"entry"}) {
 		t.Errorf("variadic: got %+v, %v", variadic, err)
 	}
-	variadic, err = ParseHeader(strings.Replace(good, "2 ttl", "* ttl", 1))
+	variadic, err = luaheader.Parse(strings.Replace(good, "2 ttl", "* ttl", 1))
 	if err != nil || !variadic.VariadicArgs || variadic.Variadic || !slices.Equal(variadic.Args, want.Args) {
 		t.Errorf("variadic arguments: got %+v, %v", variadic, err)
 	}
@@ -160,7 +162,7 @@ func TestParseHeaderRefuses(t *testing.T) {
 		"text after Keeps":      change("-- Keeps: I1 I12", "-- Keeps: I1 I12\n-- more"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			if h, err := ParseHeader(header); err == nil {
+			if h, err := luaheader.Parse(header); err == nil {
 				t.Errorf("accepted as %+v", h)
 			}
 		})

@@ -10,8 +10,6 @@ import (
 )
 
 type (
-	// VerifyOptions are the size, rate and settle time of a verification.
-	VerifyOptions = verify.Options
 	// Verification counts the sampled keys by outcome, and lists stale ones.
 	Verification = verify.Report
 	// StaleKey is the key of a stale entry.
@@ -20,11 +18,8 @@ type (
 
 // Verifier compares a sample of a namespace's entries with its source.
 type Verifier interface {
-	Verify(ctx context.Context, o VerifyOptions) (Verification, error)
+	Verify(ctx context.Context, o verify.Options) (Verification, error)
 }
-
-// ErrVerifying is returned by a Verifier that is already running.
-var ErrVerifying = verify.ErrRunning
 
 func (c *call) verify() *problem.Problem {
 	if c.space.Verifier == nil {
@@ -48,7 +43,7 @@ func (c *call) verify() *problem.Problem {
 	}
 	report, err := c.space.Verifier.Verify(c.Request.Context(), o)
 	switch {
-	case errors.Is(err, ErrVerifying):
+	case errors.Is(err, verify.ErrRunning):
 		return &problem.Problem{Status: http.StatusConflict, Code: "verify-in-progress", Detail: err.Error()}
 	case errors.Is(err, ErrEnding):
 		return problem.Draining()

@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/admin"
+	"github.com/cocache/cocache/host/internal/verify"
 )
 
 // echoVerifier reports its options as counts, and is busy for a sample of 1.
 type echoVerifier struct{}
 
-func (echoVerifier) Verify(_ context.Context, o admin.VerifyOptions) (admin.Verification, error) {
+func (echoVerifier) Verify(_ context.Context, o verify.Options) (admin.Verification, error) {
 	if o.Sample == 1 {
-		return admin.Verification{}, admin.ErrVerifying
+		return admin.Verification{}, verify.ErrRunning
 	}
 	return admin.Verification{Sampled: o.Sample, Fresh: o.Rate, Stale: int(o.Settle / time.Second), StaleKeys: []admin.StaleKey{{Key: "k"}}}, nil
 }

@@ -42,13 +42,8 @@ type TestResult struct {
 
 // RunTests runs the tests whose names match filter. A path is a test file, a directory with test
 // files, or - for stdin; the default is the current directory. An error means that tests could not
-// run, and ends the sequence. worker is that of FromConfig.
-func RunTests(ctx context.Context, paths []string, stdin io.Reader, filter *regexp.Regexp, worker []string) iter.Seq2[TestResult, error] {
-	return Project{}.RunTests(ctx, paths, stdin, filter, worker)
-}
-
-// RunTests is the function RunTests, except that what a test file does not state comes from the
-// namespace: its name, codec, settings, engine options and limits.
+// run, and ends the sequence. worker is that of FromConfig. What a test file does not state comes
+// from the namespace: its name, codec, settings, engine options and limits.
 func (p Project) RunTests(ctx context.Context, paths []string, stdin io.Reader, filter *regexp.Regexp, worker []string) iter.Seq2[TestResult, error] {
 	return func(yield func(TestResult, error) bool) {
 		names, err := findTestFiles(paths)

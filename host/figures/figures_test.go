@@ -73,7 +73,8 @@ func TestSums(t *testing.T) {
 func TestLedger(t *testing.T) {
 	var l figures.Ledger
 	told := func(n uint64) func() figures.Figures { return func() figures.Figures { return filled(n) } }
-	old := l.Open("users", told(5))
+	counted := uint64(5)
+	old := l.Open("users", func() figures.Figures { return filled(counted) })
 	l.Open("orgs", told(1))
 	if f, ok := l.Of("users"); !ok || f.RateLimited != 5 || f.Waiters != 5 {
 		t.Errorf("%+v, %v", f, ok)
@@ -82,7 +83,7 @@ func TestLedger(t *testing.T) {
 	if f, _ := l.Of("users"); f.RateLimited != 7 || f.Waiters != 7 {
 		t.Errorf("both: %+v", f)
 	}
-	old.Hand(told(6)) // the same counters, as its successor tells them
+	counted++
 	if last, ended := old.Close(); ended {
 		t.Errorf("the name ended with %+v", last)
 	}

@@ -26,7 +26,7 @@ type page struct {
 type Account struct {
 	ledger *Ledger
 	name   string
-	read   func() Figures // guarded by ledger.mu
+	read   func() Figures
 }
 
 // Open begins to count what read tells. Whoever replaces something opens the new account
@@ -47,21 +47,11 @@ func (l *Ledger) Open(name string, read func() Figures) *Account {
 	return a
 }
 
-// Hand gives the account over to another who tells the same counters.
-func (a *Account) Hand(read func() Figures) {
-	a.ledger.mu.Lock()
-	defer a.ledger.mu.Unlock()
-	a.read = read
-}
-
 // Close takes the last figures, once, when nothing counts any more. ended is true for the last
 // account of the name, and last then is all that the name has counted.
 func (a *Account) Close() (last Figures, ended bool) {
 	l := a.ledger
-	l.mu.Lock()
-	read := a.read
-	l.mu.Unlock()
-	final := read().Counters()
+	final := a.read().Counters()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.names[a.name]

@@ -34,13 +34,10 @@ import (
 	"github.com/cocache/cocache/runtime/explain"
 )
 
-// Limits bound what one request may hand in; zero fields are the defaults.
-type Limits = directory.Limits
-
 // Options of the handler.
 type Options struct {
 	Namespaces directory.Directory
-	Limits     Limits
+	Limits     directory.Limits
 	// Logs has the tenants' logs; nil: they are empty.
 	Logs *tenantlog.Store
 	// Deployments deploys loaders; nil: no namespace is deployable.
@@ -115,7 +112,7 @@ func New(o Options) http.Handler {
 
 type api struct {
 	namespaces directory.Directory
-	limits     Limits
+	limits     directory.Limits
 	logs       *tenantlog.Store
 	guard      browser.Guard
 	access     *tenant.Access

@@ -21,7 +21,7 @@ import (
 func roomFor(bytes int64, c directory.Cache) (h http.Handler, n *tenant.Inflight, refused *int) {
 	refused = new(int)
 	n = tenant.NewInflight(func() { *refused++ })
-	return httpapi.New(httpapi.Options{Logger: slog.New(slog.DiscardHandler), Limits: httpapi.Limits{MaxInflightBytes: bytes}, Namespaces: spaces{
+	return httpapi.New(httpapi.Options{Logger: slog.New(slog.DiscardHandler), Limits: directory.Limits{MaxInflightBytes: bytes}, Namespaces: spaces{
 		"n": {Name: "n", Offer: directory.OfCache(c), Codec: policy.Raw, Inflight: n},
 		"m": {Name: "m", Offer: directory.OfCache(c), Codec: policy.Raw, Inflight: tenant.NewInflight(nil)},
 	}}), n, refused

@@ -22,7 +22,7 @@ func offers(f *fake) []directory.Offer {
 // serving is a handler of one offer, the namespace "n".
 func serving(o directory.Offer) http.Handler {
 	return httpapi.New(httpapi.Options{Namespaces: spaces{"n": {Name: "n", Offer: o, Codec: policy.JSON}},
-		Limits: httpapi.Limits{MaxBatchKeys: 3, MaxBatchBytes: 300}, Logger: slog.New(slog.DiscardHandler)})
+		Limits: directory.Limits{MaxBatchKeys: 3, MaxBatchBytes: 300}, Logger: slog.New(slog.DiscardHandler)})
 }
 
 // outcome is the call that a request led to, or why it was refused.

@@ -11,8 +11,8 @@ import (
 	"github.com/cocache/cocache/host/directory"
 	"github.com/cocache/cocache/host/drain"
 	"github.com/cocache/cocache/internal/wait"
-	"github.com/cocache/cocache/loaders"
 	"github.com/cocache/cocache/loaders/child"
+	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -220,11 +220,11 @@ func (d *deferredLoader) LoadAll(ctx context.Context, reqs []loader.Request) (ou
 	return outcomes, err
 }
 
-func (d *deferredLoader) Figures() loaders.Figures {
+func (d *deferredLoader) Figures() tally.Figures {
 	if source := d.current(); source != nil {
 		return source.loader.Figures()
 	}
-	return loaders.Figures{}
+	return tally.Figures{}
 }
 
 // Close cancels a running attempt, and closes the loader if it was opened.

@@ -12,7 +12,7 @@ import (
 	"github.com/cocache/cocache/host/internal/tenants/fair"
 	"github.com/cocache/cocache/internal/dryrun"
 	"github.com/cocache/cocache/internal/loadmem"
-	"github.com/cocache/cocache/loaders"
+	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/loaders/wasm"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -101,5 +101,5 @@ func (l failingLoader) Load(context.Context, loader.Request) (loader.Result, err
 	return loader.Result{}, l.err
 }
 
-func (failingLoader) Close() error             { return nil }
-func (failingLoader) Figures() loaders.Figures { return loaders.Figures{} }
+func (failingLoader) Close() error           { return nil }
+func (failingLoader) Figures() tally.Figures { return tally.Figures{} }

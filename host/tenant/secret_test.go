@@ -23,15 +23,11 @@ func TestCheckToken(t *testing.T) {
 
 func TestBearer(t *testing.T) {
 	for header, token := range map[string]string{"Bearer abc": "abc", "bearer  abc": "abc", "Basic abc": "", "Bearer": "", "Bearer ": "", "abc": ""} {
-		want := Digest{}
-		if token != "" {
-			want = DigestOf(token)
-		}
-		if Bearer([]string{header}) != want {
+		if BearerToken([]string{header}) != token {
 			t.Errorf("%q is not %q", header, token)
 		}
 	}
-	if Bearer(nil) != (Digest{}) || Bearer([]string{"Bearer a", "Bearer a"}) != (Digest{}) {
+	if BearerToken(nil) != "" || BearerToken([]string{"Bearer a", "Bearer a"}) != "" {
 		t.Error("none, or two, are somebody's")
 	}
 }

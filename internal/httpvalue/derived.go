@@ -21,14 +21,6 @@ type Derived struct {
 	BodyOmitted bool
 }
 
-// Size returns the bytes of d's strings. d may be nil.
-func (d *Derived) Size() int {
-	if d == nil {
-		return 0
-	}
-	return len(d.ETag) + len(d.Gzip)
-}
-
 // BeforeBody returns the part of a value that its compressed form lacks. An ordinary value is all body.
 func BeforeBody(value, contentType string) string {
 	if contentType != ContentType {

@@ -13,7 +13,7 @@ import (
 type Kind uint8
 
 // The kinds. The region log stores these numbers, and a Set is applied in their order. They are
-// untyped, so that they also fit failover.Kind and regionlog.Kind, which exported names depend on.
+// untyped, so that they also fit failover.Kind, which adds kinds of its own.
 const (
 	KindKey        = iota + 1 // invalidate the key
 	KindEvict                 // likewise, and leave no stale copy

@@ -137,7 +137,7 @@ func (r *remote) wantCovered(namespace string, logged time.Time, keys []string) 
 }
 
 // logBatch logs one write.
-func (w *world) logBatch(namespace string, kind regionlog.Kind, keys []string) {
+func (w *world) logBatch(namespace string, kind invalidation.Kind, keys []string) {
 	w.Helper()
 	sharing := regionlog.Sharing{Log: w.eu.log, Name: namespace}
 	check(w, sharing.Prepare(regionlog.Change{Kind: kind, Keys: keys}).Send(ctx))
@@ -149,7 +149,7 @@ func TestFloodDoesNotDelayOtherTenants(t *testing.T) {
 	const batches = 32
 	for name, flood := range map[string]struct {
 		log           regionlog.Options
-		kind          regionlog.Kind
+		kind          invalidation.Kind
 		count, length int
 		namespace     func(batch int) string
 	}{
@@ -243,7 +243,7 @@ func (w *world) floodedLog(o regionlog.Options) *remote {
 }
 
 func TestBatchIsAppliedQuickly(t *testing.T) {
-	for _, kind := range []regionlog.Kind{invalidation.KindKey, invalidation.KindTag} {
+	for _, kind := range []invalidation.Kind{invalidation.KindKey, invalidation.KindTag} {
 		t.Run(fmt.Sprint(kind), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				r := w.remote(largeLog)

@@ -10,12 +10,9 @@ import (
 	"github.com/cocache/cocache/internal/invalidation"
 )
 
-// Kind is an invalidation.Kind. It says how other regions apply a change.
-type Kind invalidation.Kind
-
 // Change is a write to one namespace.
 type Change struct {
-	Kind    Kind
+	Kind    invalidation.Kind
 	Keys    []string // or tags or prefixes; none for KindEverything
 	Version uint64   // of a floor
 	Put     bool     // the write stored values; this is not recorded
@@ -77,8 +74,8 @@ func decode(record []byte) (namespace string, c Change, err error) {
 	if end < 2 || crc32.ChecksumIEEE(record[:end]) != binary.BigEndian.Uint32(record[end:]) {
 		return "", Change{}, errCorrupt
 	}
-	c.Kind = Kind(record[1])
-	if !invalidation.Kind(c.Kind).Known() || c.Kind == invalidation.KindTagExpiry {
+	c.Kind = invalidation.Kind(record[1])
+	if !c.Kind.Known() || c.Kind == invalidation.KindTagExpiry {
 		return "", Change{}, fmt.Errorf("the record has the unknown kind %d", c.Kind)
 	}
 	namespace, rest, ok := cutText(record[2:end])

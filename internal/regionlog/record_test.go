@@ -31,7 +31,7 @@ func TestStoredFormats(t *testing.T) {
 
 // A release without expiries reads the version as any varint, finds 0, and invalidates the tags.
 func TestExpiryIsAFormOfATagsInvalidation(t *testing.T) {
-	for kind, stored := range map[Kind]string{
+	for kind, stored := range map[invalidation.Kind]string{
 		invalidation.KindTag:       "\x01\x05\x01n\x00\x01a",
 		invalidation.KindTagExpiry: "\x01\x05\x01n\x80\x00\x01a",
 	} {

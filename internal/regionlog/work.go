@@ -50,9 +50,9 @@ func (t *task) add(c Change, logged time.Time) {
 		}
 	}
 	if len(c.Keys) == 0 {
-		t.changes.Add(invalidation.Invalidation{Kind: invalidation.Kind(c.Kind)})
+		t.changes.Add(invalidation.Invalidation{Kind: c.Kind})
 	}
 	for _, name := range c.Keys {
-		t.changes.Add(invalidation.Invalidation{Kind: invalidation.Kind(c.Kind), Name: name, Version: c.Version})
+		t.changes.Add(invalidation.Invalidation{Kind: c.Kind, Name: name, Version: c.Version})
 	}
 }

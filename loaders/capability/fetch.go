@@ -52,8 +52,6 @@ type FetchConfig struct {
 	// Secrets may be named as {{secret:name}} in header values, Basic credentials,
 	// query values and the values of a form body.
 	Secrets map[string]FetchSecret
-	// Deprecated: Source has no effect.
-	Source []byte
 	// TokenOrigins are allowed in addition to Origins, but only for the token URLs of OAuth secrets.
 	TokenOrigins []string
 	// ForwardHeaders replace those of a request to Forward. Their secrets are masked in its response.

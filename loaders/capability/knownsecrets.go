@@ -78,14 +78,6 @@ func (f *Fetcher) WarnOfSecrets(ctx context.Context, r loader.Result) {
 	}
 }
 
-// CheckOutcome calls WarnOfSecrets, and returns nil.
-//
-// Deprecated: No value is refused for its content. Use WarnOfSecrets.
-func (f *Fetcher) CheckOutcome(_ string, r loader.Result, _ error) error {
-	f.WarnOfSecrets(context.Background(), r)
-	return nil
-}
-
 // warner returns a function that reports the occurrences in one text. It skips a repetition quickly, because
 // an identifier may be in every record.
 func (f *Fetcher) warner(ctx context.Context) func(masking.Match) {

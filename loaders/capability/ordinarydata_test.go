@@ -226,9 +226,7 @@ func TestOnlyTheExactPlaceholderRestrictsACall(t *testing.T) {
 func TestNoValueIsRefusedForItsContent(t *testing.T) {
 	log, logged := lines()
 	f := newFetcher(t, FetchConfig{GuestLog: log, Secrets: map[string]FetchSecret{"org": {Value: "acme"}, "shown": {Value: "example", Exposed: true}}})
-	if err := f.CheckOutcome("7", loader.Result{Value: []byte("https://acme.example/p/7")}, nil); err != nil {
-		t.Error(err)
-	}
+	f.WarnOfSecrets(t.Context(), loader.Result{Value: []byte("https://acme.example/p/7")})
 	if got := logged.String(); !strings.Contains(got, "contains secret org") || strings.Contains(got, "shown") {
 		t.Errorf("the log has %q", got)
 	}

@@ -25,7 +25,7 @@ func RunTags(t *testing.T, open Opener) {
 		return tags
 	}
 	for verb, status := range map[string]loader.Status{"tags/": loader.Value, "absent-tags/": loader.Absent} {
-		for _, want := range [][]string{{"org:7"}, {"a b", "日本/é", "{x}"}, numbered(loader.MaxTags, loader.MaxTagBytes), numbered(loader.MaxEntryTags, 4)} {
+		for _, want := range [][]string{{"org:7"}, {"a b", "日本/é", "{x}"}, numbered(64, loader.MaxTagBytes), numbered(loader.MaxEntryTags, 4)} {
 			got := must(t, l, loader.Request{Key: verb + strings.Join(want, ",")})
 			if got.Status != status || !slices.Equal(got.Tags, want) {
 				t.Errorf("%s: status %d with tags %.20q, want %d with %.20q", verb, got.Status, got.Tags, status, want)

@@ -28,11 +28,6 @@ import (
 	"github.com/cocache/cocache/runtime/units"
 )
 
-// DefaultMaxInstances was the default of Spec.MaxInstances.
-//
-// Deprecated: the default is now 256.
-const DefaultMaxInstances = 8
-
 // What a Spec's zero fields mean.
 const (
 	DefaultTimeout      = 2 * time.Second

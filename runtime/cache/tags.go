@@ -156,7 +156,7 @@ func (c *Cache) changeTags(ctx context.Context, kind invalidation.Kind, tags []s
 		queueKeys[j] = invalidation.Tag(tag).QueueKey()
 	}
 	op := opOf(kind)
-	logged := c.tiers.Logging(regionlog.Change{Kind: regionlog.Kind(kind), Keys: valid})
+	logged := c.tiers.Logging(regionlog.Change{Kind: kind, Keys: valid})
 	c.tiers.Write(frameKeys, func() []error {
 		ctx := logged.Behind(ctx)
 		errs := send(ctx, valid, queueKeys)

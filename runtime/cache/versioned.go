@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/l1"
-	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -41,11 +40,6 @@ func NewVersioned(ctx context.Context, in VersionedL1, o Options) (*Versioned, e
 		return nil, err
 	}
 	return &Versioned{Reader: c, cache: c, l1: in}, nil
-}
-
-// GetWith is Cache.GetWith.
-func (v *Versioned) GetWith(ctx context.Context, key string, own loader.Loader) (Lookup, error) {
-	return v.cache.GetWith(ctx, key, own)
 }
 
 // PutIfNewer stores a value over an older one and tells every instance. It may be

@@ -30,7 +30,7 @@ func (w Writer) TTL(asked time.Duration) (time.Duration, error) { return w.cache
 // came of it. done says whether the write was carried out; it was not if the key's state
 // did not let it.
 func (w Writer) Write(ctx context.Context, key string, op Op, run func(context.Context) (done bool, err error)) error {
-	var kind regionlog.Kind = invalidation.KindKey
+	var kind invalidation.Kind = invalidation.KindKey
 	switch op {
 	case OpEvict:
 		kind = invalidation.KindEvict

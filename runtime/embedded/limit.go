@@ -36,9 +36,6 @@ func NewLimited(limit Limit) (*Server, error) {
 	return s, nil
 }
 
-// Refusal returns the explanation in err if a full Server refused the write.
-func Refusal(err error) (text string, ok bool) { return storefull.Explanation(err) }
-
 func (l *Limit) errFull() error {
 	return fmt.Errorf("%s (redis.embedded-max-bytes = %s); delete store data or raise the limit",
 		storefull.Reply, units.SizeText(l.MaxBytes))

@@ -296,14 +296,8 @@ func Tail(version uint64, writeID Token, b Body) (string, error) {
 	return tailOf(version, writeID, b, "")
 }
 
-// Draft is a whole entry in which the fields between the state and the version are unused. The fill
-// script sets them.
-func Draft(s State, version uint64, writeID Token, b Body) (string, error) {
-	draft, err := AppendDraft(nil, s, version, writeID, b)
-	return unsafe.String(unsafe.SliceData(draft), len(draft)), err
-}
-
-// AppendDraft appends the result of Draft to a buffer.
+// AppendDraft appends a whole entry in which the fields between the state and the version are unused.
+// The fill script sets them.
 func AppendDraft(buffer []byte, s State, version uint64, writeID Token, b Body) ([]byte, error) {
 	text, err := fields(version, writeID, b, 0)
 	buffer = slices.Grow(buffer, HeaderSize+len(b.ContentType)+b.extensionSize()+len(b.stored()))

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cocache/cocache/lua"
 	"github.com/cocache/cocache/runtime/internal/script"
+	"github.com/cocache/cocache/tests/support/luaheader"
 )
 
 var allScripts = []*script.Script{script.Read, script.Fill, script.Release, script.Reclaim, script.Put, script.Invalidate, script.Probe,
@@ -21,7 +21,7 @@ var allScripts = []*script.Script{script.Read, script.Fill, script.Release, scri
 func TestCallersKeepTheContractOfTheirScript(t *testing.T) {
 	for _, s := range allScripts {
 		t.Run(s.Name, func(t *testing.T) {
-			h, err := lua.ParseHeader(s.Source)
+			h, err := luaheader.Parse(s.Source)
 			if err != nil {
 				t.Fatal(err)
 			}

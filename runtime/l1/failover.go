@@ -25,12 +25,8 @@ func (c *Client) monitorFailovers() {
 	c.redis.Go(m.Run)
 }
 
-// Outages grows when Redis refuses writes or becomes unusable, and keeps growing while a part of a cluster is.
-// It remains for programs that have used it.
-func (c *Client) Outages() uint64 { return c.redis.Outages() }
-
 // Primaries returns a word that changes when a primary is restarted or replaced. It is "unknown" if Redis does not tell,
-// and "" before its first answer or for a server in this process. The service needs it; applications do not.
+// and "" before its first answer or for a server in this process.
 func (c *Client) Primaries() string {
 	if c.monitor == nil {
 		return ""
@@ -39,31 +35,19 @@ func (c *Client) Primaries() string {
 }
 
 // VerifyPrimaries reports whether all primaries answer now, in which case Primaries is current.
-// The service needs it; applications do not.
 func (c *Client) VerifyPrimaries(ctx context.Context) bool {
 	return c.monitor != nil && c.monitor.Verify(ctx)
 }
 
-// SweepAll invalidates all caches within a second, as after a failover that has lost unknown writes. It reports false
-// if Options.AfterFailover forbids that, or the server is in this process. Applications do not need it.
-func (c *Client) SweepAll(ctx context.Context) (swept bool) {
-	if c.monitor == nil || c.monitor.Mode == failover.Repeat {
-		return false
-	}
-	c.ForceSweep(ctx)
-	return true
-}
-
-// ForceSweep is SweepAll for any Options.AfterFailover. The sweep has run when a later call of VerifyPrimaries
-// reports true. The service needs it; applications do not.
+// ForceSweep invalidates all caches within a second, as after a failover that has lost unknown writes, whatever
+// Options.AfterFailover is. The sweep has run when a later call of VerifyPrimaries reports true.
 func (c *Client) ForceSweep(ctx context.Context) {
 	if c.monitor != nil {
 		c.monitor.SweepAll(ctx)
 	}
 }
 
-// RecentWrites returns the log of the writes that a failover could lose. Package cache calls it;
-// applications need not.
+// RecentWrites returns the log of the writes that a failover could lose.
 func (n *Namespace) RecentWrites() *failover.Log { return n.recent }
 
 // remember logs a write that was sent at the given time, if Redis acknowledged it.

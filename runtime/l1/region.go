@@ -75,12 +75,6 @@ func (n *Namespace) InvalidateCopies(ctx context.Context, keys []string, tombsto
 // Full reports whether Redis refused a command for lack of memory.
 func Full(err error) bool { return classify(err).Kind == rediserr.Memory }
 
-// EachEntry is [Namespace.EachKey] for all namespaces whose names start with prefix, in one scan.
-// A page maps the names of namespaces to their keys.
-func (c *Client) EachEntry(ctx context.Context, prefix string, visit func(page map[string][]string) error) error {
-	return c.scanner.Scan(ctx, c.opts.KeyPrefix+"{}"+prefix, func(rests []string) error { return visit(entriesByNamespace(prefix, rests)) })
-}
-
 // TrackWrites lets a writer that is not a cache redo what Redis loses in a failover (I27). The
 // writer calls remember with a note about writes that began at the given time and have been
 // acknowledged. After a loss, redo gets the notes of the affected writes, and gets them again until

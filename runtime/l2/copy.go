@@ -3,7 +3,6 @@ package l2
 // This file converts between the form in which callers see an entry and the one in which it is stored.
 
 import (
-	"strings"
 	"sync/atomic"
 
 	"github.com/cocache/cocache/internal/httpvalue"
@@ -41,23 +40,6 @@ type Marks struct {
 	Digest      string             // of a store's value
 	Guard       *stamp.Guard       // of a value with tags or dependencies; Find leaves it out
 	Derived     *httpvalue.Derived // see Tier.Attach
-}
-
-// NewMarks is nil where there are none. They share no memory with what they were cut from, and must not be changed.
-func NewMarks(contentType string, version uint64, digest string) *Marks {
-	if contentType == "" && version == 0 && digest == "" {
-		return nil
-	}
-	return &Marks{ContentType: strings.Clone(contentType), Version: version, Digest: strings.Clone(digest)}
-}
-
-// SetGuard makes the copy valid only while g holds. It must be called before Store.
-func (c *Copy) SetGuard(g *stamp.Guard) {
-	var marks Marks
-	if c.Marks != nil {
-		marks = *c.Marks
-	}
-	marks.Guard, c.Marks = g, &marks
 }
 
 // SetRefresh sets when hits should start a refresh.
@@ -141,22 +123,6 @@ func (t *Tier) describe(e segments.Entry, c *Copy, m *Marks) {
 	}
 }
 
-// Get returns the key's living copy and the moment it was found alive.
-func (t *Tier) Get(key string) (c *Copy, now Instant, ok bool) {
-	c = new(Copy) // Get is inlined, so this can stay on the caller's stack
-	now, ok = t.get(key, c)
-	return c, now, ok
-}
-
-func (t *Tier) get(key string, c *Copy) (Instant, bool) {
-	var m Marks
-	now, ok := t.Find(key, false, c, &m)
-	if ok {
-		t.setMarks(c, m)
-	}
-	return now, ok
-}
-
 // setMarks completes what describe has set.
 func (t *Tier) setMarks(c *Copy, m Marks) {
 	m.Guard = t.guards.Unpack(c.source.entry.Guard())
@@ -165,7 +131,7 @@ func (t *Tier) setMarks(c *Copy, m Marks) {
 	}
 }
 
-// Look is Get for people: it leaves no trace in what gives way for room.
+// Look returns the key's living copy and the moment it was found alive. Unlike Find, it does not affect eviction.
 func (t *Tier) Look(key string) (*Copy, Instant, bool) {
 	e, ok := t.entries.Find(key)
 	now := t.Now()

@@ -21,7 +21,7 @@ func TestAttachedDataIsCounted(t *testing.T) {
 	before := tr.Stats().Bytes
 	tr.Attach("k", "", "v", d)
 	tr.Attach("k", "", "v", &httpvalue.Derived{ETag: "late"})
-	if c, _, ok := tr.Get("k"); !ok || *c.Marks.Derived != *d || tr.Stats().Bytes != before+5 {
+	if c, _, ok := tr.get("k"); !ok || *c.Marks.Derived != *d || tr.Stats().Bytes != before+5 {
 		t.Errorf("copy %+v with %d bytes, %d before", c, tr.Stats().Bytes, before)
 	}
 	tr.Invalidate("k")
@@ -36,7 +36,7 @@ func TestAttachSkipsAReplacedValue(t *testing.T) {
 	tr.storeValue("k", "new")
 	tr.Attach("k", "", "old", &httpvalue.Derived{ETag: "old"})
 	tr.Attach("k", "text/plain", "new", &httpvalue.Derived{ETag: "another type"})
-	if c, _, _ := tr.Get("k"); c.Marks != nil {
+	if c, _, _ := tr.get("k"); c.Marks != nil {
 		t.Errorf("attached %+v", c.Marks.Derived)
 	}
 }
@@ -54,7 +54,7 @@ func TestAnEntryHoldsOnlyTheEncodingsThatAreRead(t *testing.T) {
 	}
 	for contentType, value := range map[string]string{"": body, httpvalue.ContentType: string(response)} {
 		tr := tier(t, Options{})
-		tr.Store("k", tr.stamps.Note("k"), &Copy{Kind: Value, Value: value, Marks: NewMarks(contentType, 0, ""), Until: Never})
+		tr.Store("k", tr.stamps.Note("k"), &Copy{Kind: Value, Value: value, Marks: &Marks{ContentType: contentType}, Until: Never})
 		plain := tr.Stats().Bytes
 		tr.Attach("k", contentType, value, &httpvalue.Derived{Compressed: true, Gzip: compressed.String()})
 		expect := func(when string, omitted int) {

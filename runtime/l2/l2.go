@@ -105,8 +105,8 @@ func (t *Tier) SetShare(share memshare.Share) { t.member.Join(share, t.entries) 
 // Now is the tier's clock.
 func (t *Tier) Now() Instant { return Instant(time.Since(t.epoch)) }
 
-// Find is Get into memory of the caller's, which must be zero. It leaves c.Marks nil, and sets m in
-// its place. With compressed, the value may lack its body; see [httpvalue.Derived].
+// Find writes the key's living copy to c and m, which must be zero, and returns the moment it was found alive.
+// It leaves c.Marks nil. With compressed, the value may lack its body; see [httpvalue.Derived].
 func (t *Tier) Find(key string, compressed bool, c *Copy, m *Marks) (now Instant, ok bool) {
 	e, ok := t.entries.Find(key)
 	if ok && e.Flags&flagBodyOmitted != 0 && !compressed {

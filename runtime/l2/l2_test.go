@@ -37,7 +37,7 @@ func (t *Tier) store(key, value string, d time.Duration) *Copy {
 }
 
 func (t *Tier) value(key string) string {
-	if c, _, ok := t.Get(key); ok {
+	if c, _, ok := t.get(key); ok {
 		return c.Value
 	}
 	return "-"
@@ -157,7 +157,7 @@ func TestNoReaderSeesWhatWasInvalidated(t *testing.T) {
 				default:
 				}
 				least := floor.Load()
-				if c, _, ok := tr.Get("k"); ok {
+				if c, _, ok := tr.get("k"); ok {
 					if got := int64(c.Marks.Version); got < least {
 						t.Errorf("hit %d after the invalidation at %d", got, least)
 						return
@@ -293,7 +293,8 @@ func TestAHitAllocatesNothing(t *testing.T) {
 	tr := tier(t, Options{})
 	tr.store("k", "v", time.Hour)
 	if n := testing.AllocsPerRun(1000, func() {
-		if c, now, ok := tr.Get("k"); !ok || c.RefreshDue(now) {
+		var c Copy
+		if now, ok := tr.Find("k", false, &c, new(Marks)); !ok || c.RefreshDue(now) {
 			t.Error("no hit")
 		}
 	}); n != 0 {
@@ -335,12 +336,12 @@ func TestARefreshPointFollowsItsEntry(t *testing.T) {
 	stored.SetRefresh(100)
 	tr.Store("k", tr.stamps.Note("k"), stored)
 	isDue := func(now Instant) bool {
-		c, _, _ := tr.Get("k")
+		c, _, _ := tr.get("k")
 		return c.RefreshDue(now)
 	}
 	move := func() { tr.Attach("k", "", "v", &httpvalue.Derived{ETag: "tag"}) }
 
-	early, _, _ := tr.Get("k")
+	early, _, _ := tr.get("k")
 	move()
 	if early.RefreshDue(100) || !isDue(100) || isDue(100) {
 		t.Error("a moved entry's refresh is not due once")
@@ -365,13 +366,13 @@ func TestAGuardIsKeptWithoutPointers(t *testing.T) {
 			guard.Watch(w.stamps, key)
 		}
 		c := &Copy{Value: "v", Until: Never}
-		c.SetGuard(guard)
+		c.Marks = &Marks{Guard: guard}
 		tr.Store(key, tr.stamps.Note(key), c)
 	}
 	store("of the closed", closed)
 	closed.Close()
 	store("k", tr, input)
-	c, _, ok := tr.Get("k")
+	c, _, ok := tr.get("k")
 	if !ok || !c.Marks.Guard.Holds() || tr.value("of the closed") != "-" {
 		t.Fatalf("found %v; the entry that watches a closed namespace: %q", ok, tr.value("of the closed"))
 	}
@@ -406,7 +407,7 @@ func TestEmptyMarksDifferFromNone(t *testing.T) {
 	tr := tier(t, Options{})
 	for _, stored := range []*Marks{nil, {}} {
 		tr.Store("k", tr.stamps.Note("k"), &Copy{Marks: stored, Until: Never})
-		for name, read := range map[string]func(string) (*Copy, Instant, bool){"Get": tr.Get, "Look": tr.Look} {
+		for name, read := range map[string]func(string) (*Copy, Instant, bool){"Find": tr.get, "Look": tr.Look} {
 			if c, _, ok := read("k"); !ok || (c.Marks == nil) != (stored == nil) {
 				t.Errorf("%s = %+v, %t; want the marks %v", name, c, ok, stored)
 			}
@@ -420,7 +421,7 @@ func TestAnEntryWithoutHitsOutlastsTheHistoryOfBumps(t *testing.T) {
 		guard := stamp.NewGuard(stamp.Now())
 		guard.WatchTag(tr.stamps, "tag")
 		c := &Copy{Value: "v", Until: Never}
-		c.SetGuard(guard)
+		c.Marks = &Marks{Guard: guard}
 		tr.Store("k", tr.stamps.Note("k"), c)
 		for i := range 600_000 {
 			tr.Invalidate(fmt.Sprint("other", i%100_000))
@@ -432,4 +433,15 @@ func TestAnEntryWithoutHitsOutlastsTheHistoryOfBumps(t *testing.T) {
 			t.Error("unrelated invalidations have removed the entry")
 		}
 	})
+}
+
+// get is Find with the marks and the guard in the copy.
+func (t *Tier) get(key string) (*Copy, Instant, bool) {
+	c := new(Copy)
+	var m Marks
+	now, ok := t.Find(key, false, c, &m)
+	if ok {
+		t.setMarks(c, m)
+	}
+	return c, now, ok
 }

@@ -28,7 +28,7 @@ func TestRenewalsThatAreDueTogetherAreSpread(t *testing.T) {
 				key := strconv.Itoa(i)
 				tr.Store(key, tr.stamps.Note(key), &Copy{Kind: Value, Until: until, L1Until: Never, WriteID: [24]byte{1}})
 				if i < used {
-					tr.Get(key)
+					tr.get(key)
 				}
 			}
 			time.Sleep(maxAge)

@@ -13,9 +13,6 @@ const (
 	MaxTagBytes  = 256
 )
 
-// MaxTags is the number of tags that every release accepts. The current limit is MaxEntryTags.
-const MaxTags = 64
-
 // CheckTags returns an error if there are too many distinct tags, or if one is empty or too long.
 func CheckTags(tags ...string) error {
 	if len(tags) > MaxEntryTags {

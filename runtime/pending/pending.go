@@ -26,11 +26,6 @@ const (
 	slack   = first / 2              // a retry may be this early, to share a batch with one that is due
 )
 
-// Attempts was the number of retries after which an invalidation was dropped.
-//
-// Deprecated: invalidations are retried until they succeed or the namespace closes.
-const Attempts = 8
-
 // Queue is the failures of one namespace; the zero Queue is empty. It is safe for
 // concurrent use.
 type Queue struct {
@@ -179,17 +174,6 @@ func (q *Queue) Last() (failures []*Failure) {
 		failures = append(failures, f)
 	}
 	return failures
-}
-
-// Abandon empties the queue, which nobody works.
-func (q *Queue) Abandon() (keys int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	keys = q.Len()
-	q.keys, q.dirty, q.prefixes = nil, nil, nil
-	q.count.Store(0)
-	q.runs = false
-	return keys
 }
 
 // Len is how many keys are queued, plus one while the namespace is dirty.

@@ -3,6 +3,8 @@ package stamp
 import (
 	"slices"
 	"testing"
+
+	"github.com/cocache/cocache/internal/invalidation"
 )
 
 // I22: the reset comes after the read began and before the Guard names the table.
@@ -22,7 +24,8 @@ func TestGuardSeesAResetOfAnUnusedTable(t *testing.T) {
 }
 
 func TestOneKeyAllocatesOneGroup(t *testing.T) {
-	for name, reset := range map[string]func(*Table){"BumpAll": (*Table).BumpAll, "Outdate": (*Table).Outdate} {
+	outdate := func(table *Table) { table.OutdatePrefixes([]string{string(invalidation.Everything)}) }
+	for name, reset := range map[string]func(*Table){"BumpAll": (*Table).BumpAll, "OutdatePrefixes": outdate} {
 		table := NewTable()
 		noted, guard := table.Note("key"), NewGuard(Now())
 		reset(table)

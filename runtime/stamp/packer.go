@@ -68,10 +68,7 @@ func (p *Packer) table(id uint64) *Table {
 	return nil
 }
 
-// Holds is Guard.Holds for a packed Guard.
-func (p *Packer) Holds(packed string) bool { return p.Recheck(packed, new(atomic.Uint32)) }
-
-// Recheck is Holds for a Guard that is checked repeatedly. checked starts at 0, and is for how long after its start
+// Recheck is Guard.Holds for a packed Guard. checked starts at 0, and is for how long after its start
 // the Guard is known to have held. Recheck advances it, so that the Guard outlasts the history of invalidations.
 func (p *Packer) Recheck(packed string, checked *atomic.Uint32) bool {
 	if packed == "" {

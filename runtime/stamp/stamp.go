@@ -134,9 +134,6 @@ func (t *Table) BumpAll() {
 	t.raiseAll(tick(func(at Time) { t.reset.Store(uint64(at)) }))
 }
 
-// Outdate is BumpAll for an invalidation that concerns only some keys, which are unknown, and no tag.
-func (t *Table) Outdate() { t.OutdatePrefixes([]string{string(invalidation.Everything)}) }
-
 // OutdatePrefixes outdates every stamp, but only those Guards that watch a key with one of the prefixes.
 // The prefixes are in the form that frames have.
 func (t *Table) OutdatePrefixes(stored []string) {
@@ -155,7 +152,7 @@ func (t *Table) raiseAll(to Time) {
 	}
 }
 
-// LastBump is like Note, but ignores Outdate. The result is only for comparisons with Before.
+// LastBump is like Note, but ignores OutdatePrefixes. The result is only for comparisons with Before.
 func (t *Table) LastBump(key string) Stamp {
 	i := t.stripeOf(key)
 	return Stamp{stripe: i, count: max(uint64(t.lastBump(i)), t.reset.Load())}

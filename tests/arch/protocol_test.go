@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/lua"
+	"github.com/cocache/cocache/tests/support/luaheader"
 )
 
 // Every invariant of docs/internals/invariants.md names tests that exist, and every script keeps
@@ -41,7 +42,7 @@ func TestInvariantsAreTested(t *testing.T) {
 	}
 	for _, script := range []string{lua.Read, lua.Fill, lua.Release, lua.Reclaim, lua.Put, lua.Invalidate, lua.Delete,
 		lua.PutIfMatch, lua.PutIfNewer, lua.DropIfNewer, lua.SetRead, lua.SetAdd, lua.SetRemove, lua.SetReplace} {
-		header, err := lua.ParseHeader(script)
+		header, err := luaheader.Parse(script)
 		if err != nil {
 			t.Error(err)
 		}

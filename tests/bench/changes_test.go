@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -41,7 +42,8 @@ func reloadingService(file string, in io.Reader, out io.Writer) error {
 		return err
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- h.Run(background) }()
+	running, drain := context.WithCancel(background)
+	go func() { ended <- h.Run(running) }()
 	writePeak := func() error {
 		peak, err := peakMemory()
 		_, written := fmt.Fprintln(out, h.Addr("http"), peak)
@@ -52,7 +54,7 @@ func reloadingService(file string, in io.Reader, out io.Writer) error {
 		_, err = h.Reload(background, false)
 		err = errors.Join(err, writePeak())
 	}
-	h.Drain()
+	drain()
 	return errors.Join(err, <-ended, h.Close())
 }
 

@@ -86,7 +86,7 @@ func (tr trace) hitRatios() (ours, peer float64) {
 	defer tier.Close()
 	tier.SetShare(memshare.Share{Budget: memshare.New(traceMemory)})
 	ours = tr.hitRatio(func(key, value string) bool {
-		_, _, hit := tier.Get(key)
+		_, hit := tier.Find(key, false, new(l2.Copy), new(l2.Marks))
 		if !hit {
 			tier.Store(key, stamps.Note(key), &l2.Copy{Value: value, Until: l2.Never})
 		}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/cocache/cocache/lua"
+	"github.com/cocache/cocache/tests/support/luaheader"
 )
 
 // batched has the scripts that can run in batches, by the source and the hash of their batch form.
@@ -51,7 +52,7 @@ func (c Command) answers(m Message) []Message {
 	if len(answers) == 1 || m.Kind != '*' {
 		return answers
 	}
-	header, _ := lua.ParseHeader(batched[c.Words[1]]) // package lua tests it
+	header, _ := luaheader.Parse(batched[c.Words[1]]) // package lua tests it
 	parts := m.Parts
 	for i := range answers {
 		size := 1 + len(header.Replies[parts[0].Text])

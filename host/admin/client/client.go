@@ -84,26 +84,6 @@ func New(address, token string) (*Client, error) {
 // Close lets go of connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Ask sends a request for a path below /admin/v1/ and decodes the answer into what into
-// points to; nil: there is none. Errors are *Problem, ErrUnreachable and the context's.
-func (c *Client) Ask(ctx context.Context, method, path string, into any) error {
-	resp, err := c.Do(ctx, method, "/admin/v1/"+path, nil, nil)
-	if _, answered := errors.AsType[*Problem](err); answered {
-		return err
-	}
-	if err != nil {
-		return c.unreachable(ctx, err)
-	}
-	text, err := c.readBody(ctx, resp)
-	if err != nil || into == nil {
-		return err
-	}
-	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("%w: %s returned an invalid JSON response: %w", ErrUnreachable, c.base, err)
-	}
-	return nil
-}
-
 // Ready reports whether the service wants traffic, and if it does not, why; any listener
 // tells.
 func (c *Client) Ready(ctx context.Context) (ready bool, reason string, err error) {

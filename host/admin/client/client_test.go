@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net"
 	"net/http"
@@ -43,8 +44,12 @@ func TestAddresses(t *testing.T) {
 	go func() { served <- server.Serve(socket) }()
 	defer func() { server.Close(); <-served }()
 	for _, address := range []string{tcp.URL, tcp.Listener.Addr().String(), "unix:" + path} {
+		resp, err := open(t, address, "secret").Do(t.Context(), "POST", "/admin/v1/"+client.Key("n", "a/b")+"/x", nil, nil)
+		if err != nil {
+			t.Fatalf("%s: %v", address, err)
+		}
 		var answer struct{ Path string }
-		err := open(t, address, "secret").Ask(t.Context(), "POST", client.Key("n", "a/b")+"/x", &answer)
+		err = errors.Join(json.NewDecoder(resp.Body).Decode(&answer), resp.Body.Close())
 		if err != nil || answer.Path != "POST /admin/v1/namespaces/n/keys/a%2Fb/x Bearer secret" {
 			t.Errorf("%s: %+v, %v", address, answer, err)
 		}
@@ -86,22 +91,23 @@ func TestErrors(t *testing.T) {
 		"a problem": {answer(422, `{"status":422,"code":"config-invalid","detail":"refused","errors":[{"file":"c.yaml","line":3,"column":5,"path":"ttl","message":"no unit"}]}`),
 			false, "refused (config-invalid)\nc.yaml:3:5: ttl: no unit"},
 		"another server": {answer(404, "<html>"), true, "404"},
-		"no JSON":        {answer(200, "<html>"), true, "invalid JSON response"},
 		"a redirect":     {answer(307, ""), true, "307"},
 		"nobody":         {gone, true, "refused"},
 	} {
-		var into struct{}
-		err := open(t, c.url, "").Ask(t.Context(), "GET", "status", &into)
-		if errors.Is(err, client.ErrUnreachable) != c.unreachable || !strings.Contains(err.Error(), c.text) {
+		_, err := open(t, c.url, "").Do(t.Context(), "GET", "/admin/v1/status", nil, nil)
+		if err == nil || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if p := new(client.Problem); errors.As(err, &p) == c.unreachable {
 			t.Errorf("%s: a problem or not: %v", name, err)
 		}
 	}
+	if _, _, err := open(t, gone, "").Ready(t.Context()); !errors.Is(err, client.ErrUnreachable) {
+		t.Errorf("got %v, want ErrUnreachable", err)
+	}
 	left, leave := context.WithCancel(t.Context())
 	leave()
-	if err := open(t, gone, "").Ask(left, "GET", "status", nil); !errors.Is(err, context.Canceled) {
+	if _, _, err := open(t, gone, "").Ready(left); !errors.Is(err, context.Canceled) {
 		t.Errorf("who left is told %v", err)
 	}
 	for status, want := range map[int]bool{200: true, 503: false} {

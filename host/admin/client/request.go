@@ -12,30 +12,12 @@ import (
 	"time"
 )
 
-// maxProblemBytes bounds the error response that Request reads.
+// maxProblemBytes bounds the error response that Do reads.
 const maxProblemBytes = 1 << 20
 
-// Request sends a request for an absolute path and returns the body of a successful response,
-// which the caller must close. It also works with the address of the HTTP listener. An error
-// response is returned as a *Problem, and a failure to get a response as a *url.Error.
-func (c *Client) Request(ctx context.Context, method, path, contentType string, body []byte) (io.ReadCloser, error) {
-	header := http.Header{}
-	if contentType != "" {
-		header.Set("Content-Type", contentType)
-	}
-	return c.Send(ctx, method, path, header, bytes.NewReader(body))
-}
-
-// Send is Request with any headers and a streamed body. Both may be nil.
-func (c *Client) Send(ctx context.Context, method, path string, header http.Header, body io.Reader) (io.ReadCloser, error) {
-	resp, err := c.Do(ctx, method, path, header, body)
-	if err != nil {
-		return nil, err
-	}
-	return resp.Body, nil
-}
-
-// Do is like Send, but returns the whole response. A loader's response succeeds with any status.
+// Do sends a request for an absolute path, to the admin or the HTTP listener. header and body may be nil.
+// The caller must close the response's body. An error response is returned as a *Problem, and a failure
+// to get a response as a *url.Error. A loader's response succeeds with any status.
 func (c *Client) Do(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
 	resp, err := c.roundTrip(ctx, method, path, header, body)
 	if err != nil {

@@ -123,11 +123,3 @@ func isBelow(name, wildcard string) bool {
 	first, parent, _ := strings.Cut(name, ".")
 	return "*."+parent == wildcard && label.MatchString(first)
 }
-
-// Includes reports whether p has every origin, host and database pattern of other.
-// The service does not use it, but programs can reach it through config.Config.
-func (p *Plan) Includes(other *Plan) bool {
-	return other != nil && !slices.ContainsFunc([]*grant{origins, hosts, databases}, func(g *grant) bool {
-		return slices.ContainsFunc(g.patterns(other), func(pattern string) bool { return !slices.Contains(g.patterns(p), pattern) })
-	})
-}

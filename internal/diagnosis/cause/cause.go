@@ -57,13 +57,6 @@ const (
 // InsteadOf separates two media types in the subject of an OriginError: that of its responses, and the usual one.
 const InsteadOf = " instead of "
 
-// Codes lists all that a report can have.
-var Codes = []Cause{
-	New, Expired, Invalidated, Evicted, Variant, Unfilled, Reloaded, Stale,
-	NoStore, Setting, Unstorable, FillFailed, Bypass, NotCached, Credentials, Personal,
-	OriginError, ErrorResponse, LoaderError, Timeout, CircuitOpen, RedisError, Limit, Refused, Invalid, Canceled,
-}
-
 // The forms of Missing, by what has set the TTL.
 const (
 	TTLOfNamespace = Missing + " ttl"

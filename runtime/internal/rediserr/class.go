@@ -57,11 +57,6 @@ type Class struct {
 // Unreached reports whether the command failed for another reason than a healthy server's rejection.
 func (c Class) Unreached() bool { return c != Class{} && (!c.Replied || c.Outage) }
 
-// RefusesWrites reports whether the server has replied that it accepts no client's invalidations.
-func (c Class) RefusesWrites() bool {
-	return c.Replied && (c.Outage || c.Kind == NoReplicas || c.Kind == Misconf)
-}
-
 const noPermission = "the Redis ACL denies access to a command, key or channel (NOPERM)"
 
 // replies maps the prefixes of well-known error replies to their classes.

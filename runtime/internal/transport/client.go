@@ -73,7 +73,6 @@ type Client struct {
 	breaker      breaker.Server
 	slots        breaker.Slots
 	outage       atomic.Pointer[error] // the cause; nil while Redis is usable
-	outages      atomic.Uint64         // see Outages
 	movedSlot    atomic.Pointer[int]   // see rememberRedirect
 	monitoring   atomic.Bool           // monitorSlots is running
 	recheckDue   atomic.Bool           // recheckEviction has scheduled a check
@@ -151,9 +150,6 @@ func (c *Client) Ready() <-chan struct{} { return c.ready }
 // Conn returns the latest connection, even during an outage. It is nil before the first
 // connection and after Close.
 func (c *Client) Conn() *Conn { return c.conn.Load() }
-
-// Outages grows when the server refuses writes or becomes unusable, and keeps growing while a part of the cluster is.
-func (c *Client) Outages() uint64 { return c.outages.Load() }
 
 // IsCluster reports whether the client is connected to a cluster.
 func (c *Client) IsCluster() bool {

@@ -171,11 +171,7 @@ func (c *Client) wrap(op string, err error) error { return c.opts.WrapError(op, 
 func Classify(err error) rediserr.Class { return rediserr.Classify(errors.Unwrap(err)) }
 
 func (c *Client) reportFailure(err error) {
-	class := rediserr.Classify(err)
-	if class.RefusesWrites() { // the breaker may stay closed
-		c.outages.Add(1)
-	}
-	kind := class.Kind
+	kind := rediserr.Classify(err).Kind
 	if kind != "" && c.opts.OnFailure != nil {
 		c.opts.OnFailure(kind)
 	}

@@ -56,7 +56,6 @@ func (c *Client) record(conn *Conn, errs ...error) {
 // reconnect is run by the caller that opened the breaker. It never reuses the old connections:
 // even if a probe succeeds on one, the others may be dead or lead to a demoted primary.
 func (c *Client) reconnect(ctx context.Context) {
-	c.outages.Add(1)
 	start := time.Now()
 	retry := wait.Backoff{Delay: minRetryDelay, Max: maxProbeDelay}
 	for retry.Wait(ctx) {
@@ -132,7 +131,6 @@ func (c *Client) monitorSlots(cause error) {
 		c.opts.Logger.Warn("some Redis Cluster slots are unavailable; continuing with the others", "error", cause)
 		retry := wait.Backoff{Delay: minRetryDelay, Max: maxProbeDelay}
 		for c.slots.AnyOpen() {
-			c.outages.Add(1)
 			if !retry.Wait(ctx) {
 				return
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/cocache/cocache/host/internal/registry"
 	"github.com/cocache/cocache/host/internal/service/lifecycle"
 	"github.com/cocache/cocache/host/internal/tenants/account"
+	"github.com/cocache/cocache/host/internal/verify"
 	"github.com/cocache/cocache/host/problem"
 	"github.com/cocache/cocache/runtime/policy"
 )
@@ -92,7 +93,7 @@ type verifier struct {
 	lifecycle *lifecycle.Lifecycle
 }
 
-func (v verifier) Verify(ctx context.Context, o admin.VerifyOptions) (admin.Verification, error) {
+func (v verifier) Verify(ctx context.Context, o verify.Options) (admin.Verification, error) {
 	ctx, cancel := v.lifecycle.UntilStop(ctx)
 	defer cancel()
 	return v.version.Verify(ctx, o)

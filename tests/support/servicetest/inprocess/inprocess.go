@@ -20,9 +20,10 @@ func Serve(t testing.TB, cfg *config.Config, options host.Options) (h *host.Host
 		t.Fatal(err)
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- h.Run(context.Background()) }()
+	running, drain := context.WithCancel(context.Background())
+	go func() { ended <- h.Run(running) }()
 	stop = sync.OnceFunc(func() {
-		h.Drain()
+		drain()
 		if err := errors.Join(<-ended, h.Close()); err != nil {
 			t.Error(err)
 		}
