@@ -37,7 +37,7 @@ values.rows().«sort»((x, y) => «direction» * (x.stars - y.stars)); values.ro
 Array.prototype.sort.call({ ...values.rows(), length: 4 }, (x, y) => «direction» * (x.stars - y.stars)); Object.groupBy(values.rows(), (row) => row.stars)
 [...new «typed»([5, 2, 7, 4, 1]).«sort»((x, y) => «direction» * (x % 2 - y % 2))]; [...«typed».of(«number», «number», «number»).sort()]
 new Map([[«value», 1], [«value», 2]]).get(«value»); [...new Set([«value», «number», «number»])]; Object.is(«number», -(«number»)); Object.keys({ [«value»]: 1, 1: 2 })
-JSON.stringify(«value»); JSON.stringify(«list», null, «small»); JSON.parse(«text»); structuredClone(«number»)
+JSON.stringify(«value»); JSON.stringify(«list», null, «small»); JSON.parse(«text»); structuredClone(«number»); Object.getOwnPropertyDescriptors(«list»)
 new Date(«number»).getTime(); Date.UTC(«small», «value», «small»); new Date(2024, «small», «small», «small»).toISOString(); new Date(0).setUTCMonth(«small», «value»)`, "\n")
 )
 

@@ -19,7 +19,7 @@ function describe(value, depth = 0) {
       if (value instanceof Error) return value.name
       if (value instanceof Promise) return "a promise"
       if (depth === 4) return "an object"
-      return `{${Object.entries(Object.getOwnPropertyDescriptors(value)).map(([key, member]) => `${key}: ${describe(member.value, depth + 1)}`).sort()}}`
+      return `{${Object.getOwnPropertyNames(value).sort().map((key) => `${key}: ${describe(Object.getOwnPropertyDescriptor(value, key).value, depth + 1)}`)}}`
     default: return String(value)
   }
 }
