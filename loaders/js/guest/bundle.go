@@ -12,6 +12,7 @@ import (
 
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/js/internal/nesting"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -156,6 +157,13 @@ func build(entry, file string, minify, keepNames bool, record api.Plugin) (scrip
 			result = api.Build(options)
 		}
 	}
+	if minify && len(result.Errors) == 0 {
+		// To shorten the syntax, esbuild also computes constant powers, with Go's inexact function.
+		options.MinifySyntax = false
+		if longer := api.Build(options); countPowers(longer) > countPowers(result) {
+			result = longer
+		}
+	}
 	if len(result.Errors) > 0 {
 		return nil, nil, fmt.Errorf("bundle %s:\n%s", entry, strings.Join(diagnostics(result.Errors, filepath.Dir(entry)), "\n"))
 	}
@@ -174,6 +182,19 @@ func build(entry, file string, minify, keepNames bool, record api.Plugin) (scrip
 	}
 	messages := append(result.Warnings, styleSheetWarnings(meta.Outputs[options.Outfile].Inputs)...)
 	return []byte(code + mark + sourceMap), diagnostics(messages, filepath.Dir(entry)), err
+}
+
+// exactPower matches the usual powers that Go computes exactly, in minified code.
+var exactPower = lazy.Regexp(`[^\w$.](2\*\*\d+|10\*\*1?\d)[^\w.*]`)
+
+// countPowers estimates how many other powers a minified bundle has.
+func countPowers(result api.BuildResult) (count int) {
+	for _, file := range result.OutputFiles {
+		if strings.HasSuffix(file.Path, ".js") {
+			count += bytes.Count(file.Contents, []byte("**")) - len(exactPower().FindAllIndex(file.Contents, -1))
+		}
+	}
+	return count
 }
 
 // diagnostics formats messages whose file names are relative to dir.

@@ -46,3 +46,16 @@ func TestPatchesKeepTheEnginesFastPaths(t *testing.T) {
 		timeout.Stop()
 	}
 }
+
+// The flag i should cost at most ten times as much. It costs hundreds of times as much if regexp2 folds each code point of the dot.
+func BenchmarkCompilePattern(b *testing.B) {
+	for name, flags := range map[string]string{"exact": "", "ignoring case": "i"} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if _, err := goja.Compile("", "/a.*b/"+flags, true); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

@@ -122,7 +122,12 @@ func runInNode(t *testing.T, node string, batch []program) (logs []string) {
 }
 
 // runInCocache returns the program's log, or the error that prevented it.
-func runInCocache(t *testing.T, dir string, p program) string {
+func runInCocache(t *testing.T, dir string, p program) (log string) {
+	defer func() {
+		if crash := recover(); crash != nil {
+			log = fmt.Sprint("the compiler crashed: ", crash)
+		}
+	}()
 	code := []byte(p.source)
 	if p.form == asBundle || p.form == asMinified {
 		file := filepath.Join(dir, "program.js")

@@ -3,6 +3,7 @@ package workaround_test
 import (
 	"encoding/base64"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,6 +60,12 @@ var esbuildFaults = map[api.Target][]fault{
 		{name: "shadowed name", want: "Item", body: `class Item {} return (() => { class Item {} return Item.name })()`},
 		{name: "function in a case", want: "1", remains: true, body: `switch (2) { case 1: function f() { return 1 } case 2: return f() }`},
 	},
+}
+
+func TestMinifierStillComputesPowersInexactly(t *testing.T) {
+	if code := api.Transform("const size = 64 ** 1.5", api.TransformOptions{MinifySyntax: true}).Code; !strings.Contains(string(code), "511.9") {
+		t.Errorf("esbuild now writes %s", code)
+	}
 }
 
 // TestLibrariesStillHaveTheirFaults fails when a library is repaired. Then delete the workaround, and its row in the list.

@@ -32,10 +32,10 @@ function note(value) {
 const flip = () => ((state = (state * 75 + 74) % 65537) & 4) === 0
 
 // Loops call this, so that they end.
-const spend = () => (fuel -= 1) > 0
+export const spend = () => (fuel -= 1) > 0
 
 // Waits for the next rounds of promise jobs.
-async function tick(rounds, isLogged = true) {
+export async function tick(rounds, isLogged = true) {
   for (let round = 1; round <= rounds; round += 1) {
     await round
     if (isLogged) log.push(`round ${round}`)
@@ -61,13 +61,13 @@ function iterator(behavior) {
   }
 }
 
-const items = (behavior) => ({ [Symbol.iterator]: () => iterator(behavior) })
+export const items = (behavior) => ({ [Symbol.iterator]: () => iterator(behavior) })
 
-const asyncItems = (behavior) => ({
+export const asyncItems = (behavior) => ({
   [Symbol.asyncIterator]: () => Object.fromEntries(Object.entries(iterator(behavior)).map(([name, method]) => [name, async (value) => method(value)])),
 })
 
-const values = {
+export const values = {
   rows: () => [..."abcdef"].map((name, i) => ({ name, stars: i % 2, city: "xyz"[i % 3] })),
   show(call, evaluate) {
     try {
@@ -78,7 +78,7 @@ const values = {
   },
 }
 
-async function run(seed, main) {
+export async function run(seed, main) {
   state = seed
   try {
     await main()
