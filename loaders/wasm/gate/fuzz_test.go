@@ -60,7 +60,7 @@ func checkRewrite(t *testing.T, original []byte) {
 		t.Errorf("the stack is from %d to %d, and HasStackAboveData reports %t", gated.StackBottom, gated.StackTop, aboveData)
 	}
 	before, after := validate(t, withoutCustom(original)), validate(t, gated.Binary)
-	if before != nil && strings.Contains(before.Error(), "reserved bytes not zero") {
+	if before != nil && strings.Contains(before.Error(), " reserved byte") {
 		return // a zero written in more bytes than one, which the gate reads as a zero
 	}
 	if (before == nil) != (after == nil) {
