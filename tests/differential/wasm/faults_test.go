@@ -19,7 +19,7 @@ var faults = []struct {
 	platforms []platform
 	write     func(f *function, others int)
 }{
-	{"select of an argument", []platform{amd64}, func(f *function, others int) {
+	{"select of an argument", []platform{amd64}, func(f *function, _ int) {
 		x := f.inputs(f64)[0]
 		f.callWith(x)
 		y := f.inputs(f64)[0]
@@ -27,7 +27,7 @@ var faults = []struct {
 		f.op(opSelect)
 		f.output(f.save(f64))
 	}},
-	{"copysign of an argument", []platform{amd64}, func(f *function, others int) {
+	{"copysign of an argument", []platform{amd64}, func(f *function, _ int) {
 		x := f.inputs(f64, f64)
 		f.callWith(x[0])
 		f.get(x...)

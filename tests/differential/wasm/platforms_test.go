@@ -15,7 +15,8 @@ import (
 	"github.com/cocache/cocache/tests/support/prereq"
 )
 
-var emulatedPrograms = flag.Int("emulated", 150, "how many modules to generate on each emulated platform")
+// The default is enough for each shape to reach every instruction.
+var emulatedPrograms = flag.Int("emulated", len(shapes)*(len(operations)/operationsPerModule+1), "how many modules to generate on emulated arm64")
 
 // platform is a kind of processor for which wazero generates its own code.
 type platform struct {
