@@ -10,7 +10,8 @@ in_suite() {
   local home=unit
   case $2 in
   runtime/* | lua | tests/conformance | tests/smoke) home=short ;;
-  tests/release/compat | tests/release/guest | tests/release/install | tests/ecosystem/libraries) home=${2##*/} ;;
+  tests/release/compat | tests/release/compat/*) home=compat ;;
+  tests/release/guest | tests/release/install | tests/ecosystem/libraries) home=${2##*/} ;;
   tests/sim | tests/mutation | tests/cluster | tests/sandbox | tests/neighbours | tests/robustness/changes | tests/robustness/growth) home=slow ;;
   tests/arch | tests/manual | tests/redistest | tests/sim/checker | tests/support/decoy | tests/support/prereq | tests/wire) ;;
   tests/*) home=system ;;
