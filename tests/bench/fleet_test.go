@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/support/released"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -39,16 +38,15 @@ func namespacesConfig(t testing.TB, dir string, redis *redistest.Server, heartbe
 	return servicetest.WriteFile(t, dir, "config.yaml", text.String())
 }
 
-// reportIdleMessages counts the deliveries to idle services, for this build and release 0.1.0.
+// reportIdleMessages counts the deliveries to idle services.
 func reportIdleMessages(t *testing.T, w *bytes.Buffer) {
-	current, old := buildService(t), released.First().Binary(t)
-	fmt.Fprintf(w, "## %s\n\n| instances | messages per heartbeat | release 0.1.0 | per instance, ≤ 1.20 |\n|---|---|---|---|\n", idleName)
+	binary := buildService(t)
+	fmt.Fprintf(w, "## %s\n\n| instances | messages per heartbeat | per instance, ≤ 1.20 |\n|---|---|---|\n", idleName)
 	for _, n := range []int{5, 10, 20, 40} {
-		var ours, theirs float64
-		t.Run(fmt.Sprint(n), func(t *testing.T) { ours = idleMessages(t, current, n) })
-		t.Run(fmt.Sprint(n, " released"), func(t *testing.T) { theirs = idleMessages(t, old, n) })
-		each := ours / float64(n)
-		fmt.Fprintf(w, "| %d | %.0f | %.0f | %.2f %s |\n", n, ours, theirs, each, verdictOf(each <= 1.2))
+		var messages float64
+		t.Run(fmt.Sprint(n), func(t *testing.T) { messages = idleMessages(t, binary, n) })
+		each := messages / float64(n)
+		fmt.Fprintf(w, "| %d | %.0f | %.2f %s |\n", n, messages, each, verdictOf(each <= 1.2))
 	}
 	fmt.Fprintln(w)
 }

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package embedded compares the embedded store with that of release 0.5.0, and with Redis. It takes about
+// Package embedded compares the embedded store with Redis. It takes about
 // five minutes and needs wrk, redis-server and clang:
 //
 //	go test -C tests/bench ./embedded -v -results RESULTS.md
@@ -21,7 +21,6 @@ import (
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
-	"github.com/cocache/cocache/tests/support/released"
 )
 
 const (
@@ -37,11 +36,9 @@ var (
 )
 
 type suite struct {
-	release    string // its binary
 	origin     *harness.Origin
 	namespaces string
 	table      harness.Table
-	releases   harness.Table // comparisons with earlier releases, which are only printed
 }
 
 func TestEmbeddedStore(t *testing.T) {
@@ -50,7 +47,7 @@ func TestEmbeddedStore(t *testing.T) {
 		*binary = harness.Build(t)
 	}
 	document := harness.Document("", 1<<10)
-	s := &suite{release: released.Version("0.5.0").Binary(t)}
+	s := new(suite)
 	s.origin = harness.StartOrigin(t, 0, func(string) string { return document })
 	s.namespaces = "namespaces:\n" + harness.Namespace("bench", harness.CLoader(t, s.origin), s.origin)
 	t.Run("misses", s.misses)
@@ -63,34 +60,21 @@ The settings are the defaults, and a loader in C fetches 1 KiB for each key. For
 The idle service is measured for %v. For expiry, one client of a store in the benchmark's process reads a key every millisecond.
 
 %s`, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, rounds, connections, idleTime, s.table.Measurements())
-	t.Logf("\n%s\n%s", &s.table, &s.releases)
+	t.Logf("\n%s", &s.table)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
-func (s *suite) start(t *testing.T, binary, redis string) *harness.Server {
-	return harness.StartAllListeners(t, binary, redis, s.namespaces)
-}
-
-// compare adds a row for a cost, which has a format such as "%.0f µs".
-func compare(table *harness.Table, workload, format string, ours, theirs, target float64) {
-	result := fmt.Sprintf("%.2f ×: "+format+" against "+format, ours/theirs, ours, theirs)
-	table.Target(workload, result, fmt.Sprintf("≤ %v ×", target), ours <= target*theirs)
-}
-
-// addCost reports a cost of this build, and prints its ratio to the release's.
-func (s *suite) addCost(workload, format string, ours, release, target float64) {
-	s.table.Reference(workload, fmt.Sprintf(format, ours))
-	compare(&s.releases, workload+", relative to release 0.5.0", format, ours, release, target)
+func (s *suite) start(t *testing.T, redis string) *harness.Server {
+	return harness.StartAllListeners(t, *binary, redis, s.namespaces)
 }
 
 func (s *suite) misses(t *testing.T) {
 	redis := redistest.Start(t)
-	ours := &harness.Misses{Server: s.start(t, *binary, harness.Embedded), Origin: s.origin}
-	release := &harness.Misses{Server: s.start(t, s.release, harness.Embedded), Origin: s.origin}
-	withRedis := &harness.Misses{Server: s.start(t, *binary, redis.Addr), Origin: s.origin}
+	ours := &harness.Misses{Server: s.start(t, harness.Embedded), Origin: s.origin}
+	withRedis := &harness.Misses{Server: s.start(t, redis.Addr), Origin: s.origin}
 	load := harness.Wrk{Connections: connections, Seconds: 1, Script: harness.DistinctKeys}
 	for round := range rounds {
-		for _, m := range []*harness.Misses{ours, release, withRedis} {
+		for _, m := range []*harness.Misses{ours, withRedis} {
 			m.Round(t, load, harness.KeyPath("bench", fmt.Sprintf("k%d-", round)))
 			if m.Errors > 0 {
 				t.Fatalf("%d requests failed", m.Errors)
@@ -99,24 +83,23 @@ func (s *suite) misses(t *testing.T) {
 	}
 	microseconds := func(m *harness.Misses) float64 { return float64(m.CPUPerMiss().Microseconds()) }
 	inRedis := float64((&harness.Server{PID: redis.PID()}).Usage().CPU.Microseconds()) / float64(withRedis.Successes)
-	compare(&s.releases, "CPU time of a Wasm miss, relative to release 0.5.0", "%.0f µs", microseconds(ours), microseconds(release), 0.6)
-	compare(&s.table, "CPU time of a Wasm miss, relative to this build and a redis-server together", "%.0f µs", microseconds(ours), microseconds(withRedis)+inRedis, 1)
+	embedded, together := microseconds(ours), microseconds(withRedis)+inRedis
+	s.table.Target("CPU time of a Wasm miss, relative to this build and a redis-server together",
+		fmt.Sprintf("%.2f ×: %.0f µs against %.0f µs", embedded/together, embedded, together), "≤ 1 ×", embedded <= together)
 }
 
 func (s *suite) idle(t *testing.T) {
-	ours, release := s.start(t, *binary, harness.Embedded), s.start(t, s.release, harness.Embedded)
+	server := s.start(t, harness.Embedded)
 	for key := range idleKeys {
-		for _, server := range []*harness.Server{ours, release} {
-			_, err := harness.Get(server.URL(harness.KeyPath("bench", strconv.Itoa(key))), "")
-			harness.Check(t, err)
-		}
+		_, err := harness.Get(server.URL(harness.KeyPath("bench", strconv.Itoa(key))), "")
+		harness.Check(t, err)
 	}
-	s.addCost("Peak resident memory with 20,000 keys", "%.0f MiB", ours.PeakMebibytes(t), release.PeakMebibytes(t), 1)
-	s.addCost("Live heap with those keys", "%.1f MiB", liveHeap(t, ours), liveHeap(t, release), 1)
-	a, b := ours.Usage().CPU, release.Usage().CPU
+	s.table.Reference("Peak resident memory with 20,000 keys", fmt.Sprintf("%.0f MiB", server.PeakMebibytes(t)))
+	s.table.Reference("Live heap with those keys", fmt.Sprintf("%.1f MiB", liveHeap(t, server)))
+	before := server.Usage().CPU
 	time.Sleep(idleTime)
-	perSecond := func(cpu time.Duration) float64 { return 1000 * cpu.Seconds() / idleTime.Seconds() }
-	s.addCost("CPU time of the idle service with those keys", "%.1f ms/s", perSecond(ours.Usage().CPU-a), perSecond(release.Usage().CPU-b), 0.25)
+	perSecond := 1000 * (server.Usage().CPU - before).Seconds() / idleTime.Seconds()
+	s.table.Reference("CPU time of the idle service with those keys", fmt.Sprintf("%.1f ms/s", perSecond))
 }
 
 // liveHeap returns the mebibytes that survive a garbage collection.

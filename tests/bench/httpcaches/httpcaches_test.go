@@ -40,10 +40,9 @@ const (
 var keyAPIMethod string
 
 type suite struct {
-	binary   string
-	table    harness.Table
-	plot     plot
-	releases harness.Table // comparisons with earlier releases, which are only printed
+	binary string
+	table  harness.Table
+	plot   plot
 }
 
 func newSuite(t *testing.T) *suite {
@@ -82,7 +81,7 @@ func (s *suite) report(t *testing.T, file, title, flags, method string) {
 		"with the load generator, the origin and Redis. The servers take turns in %d rounds. Rates are medians of the rounds, and ratios are medians\n"+
 		"of the per-round ratios, with their range.\n\n%s\n![Throughput ratios of each round](%s)\n\n## Method\n\n%s",
 		title, flags, runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, s.table.Measurements(), filepath.Base(plotFile), method)
-	t.Logf("\n%s\n%s", &s.table, &s.releases)
+	t.Logf("\n%s", &s.table)
 	harness.Check(t, os.WriteFile(file, []byte(page), 0o644))
 	harness.Check(t, os.WriteFile(plotFile, s.plot.svg(), 0o644))
 }

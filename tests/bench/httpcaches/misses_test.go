@@ -9,7 +9,6 @@ import (
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
-	"github.com/cocache/cocache/tests/support/released"
 )
 
 // missSide is a cache that gets a new URL with every request.
@@ -40,21 +39,18 @@ func (s *suite) pageMisses(t *testing.T) {
 func (s *suite) missesAt(t *testing.T, name string, delay time.Duration, connections int, target float64) {
 	site := harness.NewSite(1 << 10)
 	o := site.Start(t, delay)
-	ours, old := startMissSide(t, "cocache", s.binary, o), startMissSide(t, "release 0.3.0", released.Version("0.3.0").Binary(t), o)
+	ours := startMissSide(t, "cocache", s.binary, o)
 	nginx := &missSide{hitSide: hitSide{name: "nginx", server: harness.StartNginx(t, o, "")}}
 	varnish := &missSide{hitSide: hitSide{name: "Varnish", server: harness.StartVarnish(t, o, "")}}
 	for round := range *rounds {
-		for _, side := range rotated([]*missSide{ours, nginx, varnish, old}, round) {
+		for _, side := range rotated([]*missSide{ours, nginx, varnish}, round) {
 			side.measure(t, site, o, connections, round*10_000_000)
 		}
 	}
 	for _, side := range []*missSide{nginx, varnish} {
 		s.table.Reference(name+": "+side.name, side)
 	}
-	s.releases.Reference(name+": release 0.3.0", old)
 	s.compare(name, &ours.hitSide, &varnish.hitSide, fmt.Sprintf("%v; %s", ours, ours.rate.over(nginx.rate).times("nginx")), target)
-	cost := ours.redisCPU.over(old.redisCPU)
-	s.releases.Target(name+": Redis's CPU time per miss", cost.times(old.name), "≤ 0.65 ×", cost.median() <= 0.65)
 }
 
 // measure runs one round, whose pages are numbered from first.

@@ -15,7 +15,6 @@ import (
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
-	"github.com/cocache/cocache/tests/support/released"
 )
 
 var trafficResults = flag.String("traffic-results", "", "measure the proxy under a browser's traffic, and write the report to this file and the plot beside it")
@@ -76,14 +75,10 @@ func (s *suite) pageHits(t *testing.T, w pageWorkload) {
 	redis := redistest.Start(t)
 	ours := &hitSide{name: "cocache", server: harness.StartRoute(t, s.binary, redis.Addr, o, certificate)}
 	sides := append(peers, ours)
-	var fixed, release *hitSide
+	var fixed *hitSide
 	if w.pages == 1 {
 		fixed = &hitSide{name: "a fixed response", server: harness.StartFixed(t, site.Header(0), site.Page(0))}
 		sides = append(sides, fixed)
-	}
-	if *compareRelease {
-		release = &hitSide{name: "release 0.6.0", server: harness.StartRoute(t, released.Version("0.6.0").Binary(t), redistest.Start(t).Addr, o, certificate)}
-		sides = append(sides, release)
 	}
 	for _, side := range sides {
 		loadPages(t, site, side.server, w.pages)
@@ -108,11 +103,6 @@ func (s *suite) pageHits(t *testing.T, w pageWorkload) {
 		s.table.Reference(w.name+": "+fixed.name, fixed.rate.over(faster.rate).times(faster.name)+": "+describe(fixed))
 	}
 	s.compare(w.name, ours, faster, describe(ours), w.target)
-	if release != nil {
-		s.releases.Reference(w.name+": "+release.name, release.rate.over(faster.rate).times(faster.name)+": "+describe(release))
-		speed := ours.rate.over(release.rate)
-		s.releases.Target(w.name+": cocache", speed.times(release.name), "≥ 1 ×", speed.median() >= 1)
-	}
 	if w.memory > 0 {
 		ratio := ours.server.Usage().Mebibytes / peers[1].server.Usage().Mebibytes
 		s.table.Target(w.name+": cocache's memory", fmt.Sprintf("%.2f × Varnish; Redis: %.0f MiB", ratio, (&harness.Server{PID: redis.PID()}).Usage().Mebibytes),

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package misspath compares the misses of JS and Wasm loaders with Varnish, nginx and earlier
-// releases. It takes about five minutes and needs varnishd, nginx, wrk, redis-server and clang:
+// Package misspath compares the misses of JS and Wasm loaders with Varnish and nginx.
+// It takes about five minutes and needs varnishd, nginx, wrk, redis-server and clang:
 //
 //	go test -C tests/bench ./misspath -v -results RESULTS.md
 //
@@ -21,7 +21,6 @@ import (
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
-	"github.com/cocache/cocache/tests/support/released"
 )
 
 // document is the JSON that the origin returns for every key.
@@ -36,9 +35,8 @@ var (
 )
 
 type suite struct {
-	binary   string
-	table    harness.Table
-	releases harness.Table // comparisons with earlier releases, which are only printed
+	binary string
+	table  harness.Table
 }
 
 func TestMissPath(t *testing.T) {
@@ -55,7 +53,7 @@ func TestMissPath(t *testing.T) {
 		"with wrk, the origin and Redis. The servers take turns in %d rounds of %d s, and rates and ratios are medians of the rounds. CPU time and memory\n"+
 		"(the highest proportional set size after a round) cover the cache and its child processes, but not Redis.\n\n%s",
 		runtime.Version(), runtime.NumCPU(), runtime.GOARCH, *rounds, roundSeconds, s.table.Measurements())
-	t.Logf("\n%s\n%s", &s.table, &s.releases)
+	t.Logf("\n%s", &s.table)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
@@ -80,21 +78,13 @@ func timeRead(t *testing.T, cache *harness.Server, namespace, key, want string) 
 
 // side is a server in a comparison.
 type side struct {
-	name      string
-	start     func() *harness.Server
-	target    float64 // relative to Varnish; 0 for none
-	isRelease bool
+	name   string
+	start  func() *harness.Server
+	target float64 // relative to Varnish; 0 for none
 }
 
 func (s *suite) loader(t *testing.T, o *harness.Origin, name, engine string, target float64) side {
 	return side{name: name, target: target, start: func() *harness.Server { return startCocache(t, s.binary, harness.Namespace("bench", engine, o)) }}
-}
-
-func lastRelease(t *testing.T, o *harness.Origin, name, engine string) side {
-	old := suite{binary: released.Version("0.4.0").Binary(t)}
-	release := old.loader(t, o, name+", release 0.4.0", engine, 0)
-	release.isRelease = true
-	return release
 }
 
 // compare requests distinct keys from Varnish, nginx and each loader in turn.
@@ -118,10 +108,6 @@ func (s *suite) compare(t *testing.T, workload string, o *harness.Origin, connec
 		name, target, ratio := workload+sides[i].name, sides[i].target, m.RelativeTo(all[0])
 		result := fmt.Sprintf("%.2f × Varnish: %.0f/s, %d errors, %.0f MiB, %d µs CPU per miss",
 			ratio, m.Rate(), m.Errors, m.Peak.Mebibytes, m.CPUPerMiss().Microseconds())
-		if sides[i].isRelease {
-			s.releases.Reference(name, result)
-			continue
-		}
 		if target == 0 {
 			s.table.Reference(name, result)
 			continue
@@ -136,7 +122,6 @@ func (s *suite) slowOrigin(t *testing.T) {
 	script, module := harness.JSLoader(o, "ctx.fetch"), harness.CLoader(t, o)
 	s.compare(t, "50 ms origin, 200 connections: ", o, 200,
 		s.loader(t, o, "JS", script, 0.8),
-		lastRelease(t, o, "JS", script),
 		s.loader(t, o, "Wasm (C)", module, 0.8))
 }
 
@@ -147,13 +132,11 @@ func (s *suite) instantOrigin(t *testing.T) {
 	s.compare(t, "instant origin, 32 connections: ", o, 32,
 		s.loader(t, o, "JS with `ctx.fetch`", harness.JSLoader(o, "ctx.fetch"), 0.5),
 		s.loader(t, o, "JS with `fetch`", script, 0.5),
-		lastRelease(t, o, "JS with `fetch`", script),
 		s.loader(t, o, "JS that returns `fetch`'s response", returning, 0.65),
 		// These isolate the cost of a new runtime per call, of the worker process, and of JavaScript.
 		s.loader(t, o, "JS with pooled state", strings.Replace(script, "{", "{ state: pooled,", 1), 0),
 		s.loader(t, o, "JS without a worker (`isolation: trusted`)", strings.Replace(script, "{", "{ isolation: trusted,", 1), 0),
-		s.loader(t, o, "Wasm (C)", module, 0),
-		lastRelease(t, o, "Wasm (C)", module))
+		s.loader(t, o, "Wasm (C)", module, 0))
 }
 
 // tenants returns n namespaces, each with a different script that returns its number.
@@ -166,16 +149,10 @@ func tenants(n int) string {
 }
 
 func (s *suite) startup(t *testing.T) {
-	measure := func(binary string) float64 {
-		cache := startCocache(t, binary, tenants(2000))
-		defer cache.Stop()
-		timeRead(t, cache, "t1999", "k", "1999")
-		return cache.Startup.Seconds()
-	}
-	current, old := measure(s.binary), measure(released.First().Binary(t))
-	const workload = "2,000 JS tenants: time until ready"
-	s.table.Reference(workload, fmt.Sprintf("%.1f s", current))
-	s.releases.Target(workload, fmt.Sprintf("%.2f × release 0.1.0: %.1f s against %.1f s", current/old, current, old), "≤ 0.2 ×", current <= old/5)
+	cache := startCocache(t, s.binary, tenants(2000))
+	defer cache.Stop()
+	timeRead(t, cache, "t1999", "k", "1999")
+	s.table.Reference("2,000 JS tenants: time until ready", fmt.Sprintf("%.1f s", cache.Startup.Seconds()))
 }
 
 // largeBundle generates a script that defines many classes and a large table at its top level.
@@ -195,17 +172,13 @@ func (s *suite) pooled(t *testing.T) {
 	workload := fmt.Sprintf("generated %d KiB script, empty `load`, whole HTTP miss (median): ", len(bundle)>>10)
 	measure := func(state string, loads int) time.Duration {
 		namespace := fmt.Sprintf("  bench: { loader: { js: { file: %q, state: %s } } }\n", file, state)
-		current, old := startCocache(t, s.binary, namespace), startCocache(t, released.Version("0.4.0").Binary(t), namespace)
-		defer current.Stop()
-		defer old.Stop()
-		var ours, theirs []time.Duration
+		cache := startCocache(t, s.binary, namespace)
+		defer cache.Stop()
+		var latencies []time.Duration
 		for i := range loads {
-			ours = append(ours, timeRead(t, current, "bench", strconv.Itoa(i), "49"))
-			theirs = append(theirs, timeRead(t, old, "bench", strconv.Itoa(i), "49"))
+			latencies = append(latencies, timeRead(t, cache, "bench", strconv.Itoa(i), "49"))
 		}
-		latency := harness.Median(ours)
-		s.releases.Reference(workload+state+" state", fmt.Sprintf("%.2f × release 0.4.0", latency.Seconds()/harness.Median(theirs).Seconds()))
-		return latency
+		return harness.Median(latencies)
 	}
 	const precision = 10 * time.Microsecond
 	s.table.Reference(workload+"fresh state", measure("fresh", 21).Round(precision))

@@ -1,8 +1,8 @@
 //go:build linux
 
-// Package scripts measures how the CPU time of matching grows with the text, and compares it with release 0.6.0:
+// Package scripts measures how the CPU time of matching grows with the text:
 //
-//	go test -C tests/bench ./scripts -v -compare-release
+//	go test -C tests/bench ./scripts -v -measure
 //
 // A missed target is marked in the printed table and does not fail the test.
 package scripts
@@ -17,21 +17,18 @@ import (
 
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/support/prereq"
-	"github.com/cocache/cocache/tests/support/released"
 )
 
 var (
-	compareRelease = flag.Bool("compare-release", false, "run the benchmark, which also needs release 0.6.0")
-	rounds         = flag.Int("rounds", 5, "number of turns that each side gets")
-	binary         = flag.String("binary", "", "measure this cocache-run instead of building one")
+	measure = flag.Bool("measure", false, "run the benchmark")
+	rounds  = flag.Int("rounds", 5, "number of turns that each side gets")
+	binary  = flag.String("binary", "", "measure this cocache-run instead of building one")
 )
 
 const (
 	words = 14000 // 70,000 characters
 	// turnCPU is long enough for the kernel's clock, which counts in steps of 10 ms.
 	turnCPU = 400 * time.Millisecond
-	// noSlower allows for the spread of the ratios.
-	noSlower = 1.03
 )
 
 // side loads a new key each time, so that the script runs.
@@ -76,16 +73,13 @@ func costRatios(t *testing.T, ours, peer side) (ratios []float64) {
 }
 
 func TestMatches(t *testing.T) {
-	prereq.OptIn(t, *compareRelease, "-compare-release")
+	prereq.OptIn(t, *measure, "-measure")
 	script, err := os.ReadFile("testdata/workloads.js")
 	harness.Check(t, err)
-	start := func(binary string) *harness.Server {
-		return harness.StartCocache(t, binary, harness.Embedded, fmt.Sprintf("namespaces:\n  bench: { loader: { js: { inline: %q } } }\n", script))
-	}
 	if *binary == "" {
 		*binary = harness.Build(t)
 	}
-	ours, release := start(*binary), start(released.Version("0.6.0").Binary(t))
+	ours := harness.StartCocache(t, *binary, harness.Embedded, fmt.Sprintf("namespaces:\n  bench: { loader: { js: { inline: %q } } }\n", script))
 
 	var table harness.Table
 	for _, w := range []struct{ workload, word string }{
@@ -93,17 +87,6 @@ func TestMatches(t *testing.T) {
 	} {
 		name := fmt.Sprintf("%s, %s: ten times the text", w.workload, w.word)
 		table.Cost(name, 15, costRatios(t, side{ours, w.workload, w.word, words}, side{ours, w.workload, w.word, words / 10}))
-	}
-	for _, w := range []struct {
-		workload, word string
-		words          int
-	}{
-		{"replace", "ascii", words}, {"replace", "latin", words}, {"split", "ascii", words}, {"split", "latin", words},
-		{"exec", "ascii", words}, {"test", "ascii", words}, {"short", "ascii", words},
-		{"short", "ascii", 1}, // mostly the start of the script
-	} {
-		name := fmt.Sprintf("%s, %s, %d words: relative to 0.6.0", w.workload, w.word, w.words)
-		table.Cost(name, noSlower, costRatios(t, side{ours, w.workload, w.word, w.words}, side{release, w.workload, w.word, w.words}))
 	}
 	t.Logf("The CPU time of a load, with the default settings. A result is the median of %d ratios, with its range.\n\n%s", *rounds, &table)
 }

@@ -23,7 +23,6 @@ import (
 	"github.com/cocache/cocache/tests/bench/internal/harness"
 	"github.com/cocache/cocache/tests/redistest"
 	"github.com/cocache/cocache/tests/support/prereq"
-	"github.com/cocache/cocache/tests/support/released"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -59,7 +58,6 @@ type suite struct {
 	origin          *harness.Origin
 	modules         map[string]string // files, by side
 	table           harness.Table
-	releases        harness.Table // comparisons with earlier releases, which are only printed
 }
 
 func TestBesideWorkerd(t *testing.T) {
@@ -90,7 +88,7 @@ func TestBesideWorkerd(t *testing.T) {
 	page := fmt.Sprintf("# Loaders beside workerd\n\n`go test -C tests/bench ./workerd -v -timeout 20m -results RESULTS.md` with %s, %s on %d %s CPUs.\n\n%s\n%s",
 		strings.Join(strings.Split(strings.TrimSpace(versions), "\n"), ", "), runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
 		strings.ReplaceAll(servicetest.ReadFile(t, "testdata/method.md"), "ROUNDS", fmt.Sprint(*rounds)), s.table.Measurements())
-	t.Logf("\n%s\n%s", &s.table, &s.releases)
+	t.Logf("\n%s", &s.table)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
 
@@ -183,8 +181,8 @@ func (s *suite) opening(t *testing.T) {
 		own := strings.ReplaceAll(module, "/products", fmt.Sprint("/product", i))
 		namespaces = append(namespaces, s.namespace(fmt.Sprint("t", i), fmt.Sprintf("wasm: { file: %q }", harness.WriteFile(t, "loader.wasm", own)), "pass"))
 	}
-	start := func(binary string, tenants int) time.Duration {
-		server := harness.StartCocache(t, binary, redistest.Start(t).Addr, "namespaces:\n"+strings.Join(namespaces[:tenants], ""))
+	start := func(tenants int) time.Duration {
+		server := harness.StartCocache(t, s.binary, redistest.Start(t).Addr, "namespaces:\n"+strings.Join(namespaces[:tenants], ""))
 		defer server.Stop()
 		for i := range tenants {
 			_, err := harness.Get(server.URL(harness.KeyPath(fmt.Sprint("t", i), "k")), "")
@@ -193,15 +191,10 @@ func (s *suite) opening(t *testing.T) {
 		return server.Usage().CPU
 	}
 	t.Setenv("CACHE_DIRECTORY", t.TempDir())
-	binaries := []string{s.binary, released.Version("0.4.0").Binary(t)}
-	costs := make([][]float64, len(binaries))
+	var costs []float64
 	for range 1 + *rounds { // the first compiles
-		for i, binary := range binaries {
-			costs[i] = append(costs[i], (start(binary, 1+more)-start(binary, 1)).Seconds()*1000/more)
-		}
+		costs = append(costs, (start(1+more)-start(1)).Seconds()*1000/more)
 	}
-	now, before := harness.Median(costs[0][1:]), harness.Median(costs[1][1:])
 	workload := fmt.Sprintf("One more tenant's compiled Go module of %.1f MB: start and first load", float64(len(module))/1e6)
-	s.table.Reference(workload, fmt.Sprintf("%.0f ms", now))
-	s.releases.Target(workload, fmt.Sprintf("%.2f × release 0.4.0: %.0f ms against %.0f ms", now/before, now, before), "≤ 0.5 ×", now <= before/2)
+	s.table.Reference(workload, fmt.Sprintf("%.0f ms", harness.Median(costs[1:])))
 }

@@ -53,9 +53,6 @@ func StartAllListeners(t *testing.T, binary, redis, sections string) *Server {
 
 // Namespace returns the configuration line of a cache with default settings, whose loader may reach the origin.
 func Namespace(name, loader string, o *Origin) string {
-	if o.caFile != "" {
-		loader += fmt.Sprintf(", fetch: { tls: { ca-file: %q } }", o.caFile)
-	}
 	return fmt.Sprintf("  %s: { type: cache, loader: { %s, allow: { http: [%q], networks: [127.0.0.0/8] } } }\n", name, loader, o.URL())
 }
 

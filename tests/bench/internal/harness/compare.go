@@ -27,20 +27,14 @@ var CompareMethod = fmt.Sprintf("wrk loads both sides at once, by default over %
 // Side is one of two workloads that are compared. Each needs its own process.
 type Side struct {
 	PID         int
-	RedisPID    int    // counts for the CPU time, unless it is 0
 	URL         string // a %d becomes the number of the round
-	Token       string
 	Script      string
 	Connections int
 }
 
 // cpu includes the instance's workers.
 func (s Side) cpu() time.Duration {
-	used := (&Server{PID: s.PID}).Usage().CPU
-	if s.RedisPID != 0 {
-		used += (&Server{PID: s.RedisPID}).Usage().CPU
-	}
-	return used
+	return (&Server{PID: s.PID}).Usage().CPU
 }
 
 // turn is the result of one side in one round.
@@ -50,7 +44,7 @@ type turn struct {
 }
 
 func (s Side) start(t *testing.T, round int) func() turn {
-	load := Wrk{Connections: cmp.Or(s.Connections, connections), Seconds: roundSeconds, Token: s.Token, Script: s.Script, Timeout: 10 * time.Second}
+	load := Wrk{Connections: cmp.Or(s.Connections, connections), Seconds: roundSeconds, Script: s.Script, Timeout: 10 * time.Second}
 	before := s.cpu()
 	await := load.Start(t, strings.Replace(s.URL, "%d", strconv.Itoa(round), 1))
 	return func() turn { return turn{await(), s.cpu() - before} }

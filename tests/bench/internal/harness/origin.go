@@ -16,22 +16,12 @@ import (
 type Origin struct {
 	Requests atomic.Int64
 	address  string
-	caFile   string // if it uses TLS
 }
 
 // StartOrigin serves JSON that may be cached for ten minutes, which is also cocache's default TTL.
 // It calls value with the last segment of the path, and responds after the delay.
 func StartOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
 	return startOrigin(t, serveValues(delay, value))
-}
-
-// StartHTTPSOrigin is StartOrigin with TLS. It offers HTTP/2, as most HTTPS servers do.
-func StartHTTPSOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
-	o, s := newOrigin(t, serveValues(delay, value))
-	s.EnableHTTP2 = true
-	s.StartTLS()
-	o.caFile = NewCertificate(t).CertFile
-	return o
 }
 
 func serveValues(delay time.Duration, value func(key string) string) http.HandlerFunc {
@@ -46,27 +36,18 @@ func serveValues(delay time.Duration, value func(key string) string) http.Handle
 }
 
 func startOrigin(t *testing.T, serve http.HandlerFunc) *Origin {
-	o, s := newOrigin(t, serve)
-	s.Start()
-	return o
-}
-
-func newOrigin(t *testing.T, serve http.HandlerFunc) (*Origin, *httptest.Server) {
 	o := &Origin{}
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		o.Requests.Add(1)
 		serve(w, r)
 	}))
 	t.Cleanup(s.Close)
 	o.address = s.Listener.Addr().String()
-	return o, s
+	return o
 }
 
 // URL returns the URL of the origin, without a path.
 func (o *Origin) URL() string {
-	if o.caFile != "" {
-		return "https://" + o.address
-	}
 	return "http://" + o.address
 }
 

@@ -18,12 +18,6 @@ const workloads = {
     let at = 0;
     return count(() => at = tokens.find((token) => (token.lastIndex = at, token.test(text)))?.lastIndex) / 2;
   },
-  replace: (text) => text.length - text.replace(/ /g, "").length,
-  split: (text) => text.split(/ /).length - 1,
-  short(text) {
-    let n = text.length / words.ascii.length;
-    return count(() => n-- > 0 && /^\w+$/.test("Koln") && /(o)l/.exec("Koln"));
-  },
 };
 
 export function load(key) {
