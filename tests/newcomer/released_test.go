@@ -10,16 +10,13 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// TestReleasedGuides follows the guides of the last three releases with today's binary. A guide starts from its
-// release's example API, and from a project that its release has created.
+// TestReleasedGuides follows the guides of the last release with today's binary. A guide starts from the
+// release's example API, and from a project that the release has created.
 func TestReleasedGuides(t *testing.T) {
 	released.OptIn(t)
 	prereq.Program(t, "curl", "install the package curl")
-	plainBin, compatBin := filepath.Dir(servicetest.Build(t)), filepath.Dir(servicetest.Build(t, released.CompatFlag))
-	examples := map[released.Release]*exampleProject{}
-	for _, release := range released.LastThree() {
-		examples[release] = &exampleProject{source: release.Source(t), binary: release.Binary(t), dir: t.TempDir(), bin: t.TempDir()}
-	}
+	bin, release := filepath.Dir(servicetest.Build(t)), released.Last()
+	example := &exampleProject{source: release.Source(t), binary: release.Binary(t), dir: t.TempDir(), bin: t.TempDir()}
 	essence := func(_, page string) string {
 		g, isTested := guideOf(page)
 		if !isTested {
@@ -32,12 +29,7 @@ func TestReleasedGuides(t *testing.T) {
 		return fmt.Sprint(g.needs, steps)
 	}
 	released.RunFiles(t, root, "docs/*/*.md", essence, func(t *testing.T, file released.File) {
-		example := examples[file.Release]
 		g, _ := guideOf(servicetest.ReadFile(t, filepath.Join(example.source, file.Name)))
-		bin := plainBin
-		if file.NeedsCompat() {
-			bin = compatBin
-		}
 		g.follow(t, file, bin+":"+example.bin, example)
 	})
 }

@@ -9,11 +9,10 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/released"
-	"github.com/cocache/cocache/tests/support/servicetest"
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// TestReleasedScripts runs the scripts of the last three releases, with their examples, against today's binary.
+// TestReleasedScripts runs the scripts of the last release, with its examples, against today's binary.
 func TestReleasedScripts(t *testing.T) {
 	released.OptIn(t)
 	essence := func(root, script string) string {
@@ -22,19 +21,9 @@ func TestReleasedScripts(t *testing.T) {
 		}
 		return script
 	}
-	compatBin := filepath.Dir(servicetest.Build(t, released.CompatFlag))
-	probe := servicetest.WriteFile(t, t.TempDir(), "probe.js", "export const load = () => typeof process")
-	got := servicetest.Shell{}.Run(t, filepath.Join(compatBin, "cocache-run"), "loader", "call", "--timeout=30s", probe, "k")
-	if !strings.Contains(got, "undefined") { // the linker ignores a flag for a variable that does not exist
-		t.Fatalf("with %s, typeof process is %s", released.CompatFlag, got)
-	}
+	root := released.Last().Source(t)
 	released.RunFiles(t, sources, "tests/script/testdata/*.txtar", essence, func(t *testing.T, file released.File) {
-		root := file.Release.Source(t)
-		bin := binaries
-		if file.NeedsCompat() {
-			bin = compatBin
-		}
-		params := scriptParams(root, bin)
+		params := scriptParams(root, binaries)
 		params.Files, params.ContinueOnError = []string{filepath.Join(root, file.Name)}, true
 		script := &recordedScript{T: t}
 		testscript.RunT(script, params)

@@ -126,8 +126,8 @@ func startUserAPI(t *testing.T) (url string) {
 	return api.URL
 }
 
-// Such a project has no tenant.yaml, and its README has advised naming the bundle in config.yaml.
-func TestProjectsOfReleasedTemplates(t *testing.T) {
+// The project names its bundle in config.yaml, which must not hide a change of the source.
+func TestProjectOfTheReleasedTemplate(t *testing.T) {
 	if testing.Short() {
 		t.Skip("reads the git history")
 	}
@@ -135,19 +135,17 @@ func TestProjectsOfReleasedTemplates(t *testing.T) {
 	api := startUserAPI(t)
 	definition := fmt.Sprintf("plan: basic\nnamespaces: { users: { tags: true, loader: { deployable: true, settings: { api: %[1]q }, allow: { http: %[1]q } } } }\n", api)
 	env := append(createTenant(t, api, definition), "API="+api, "API_KEY=the-key", "PATH="+binaries+":"+os.Getenv("PATH"))
-	for _, release := range released.LastThree() {
-		project := servicetest.Shell{Dir: t.TempDir(), Env: env}
-		template, _ := fs.Sub(os.DirFS(release.Source(t)), "host/author/templates/ts") // the path is valid
-		if err := os.CopyFS(project.Dir, template); err != nil {
-			t.Fatal(err)
-		}
-		project.Run(t, "sh", "-exc", `sed -i s/PROJECT_NAME/users/ *
-			sed -i 's/# networks/networks/; s/file: loader.ts/file: loader.bundle.js/; s/^    loader:/&\n      limits: { timeout: 30s }/' config.yaml
-			cocache-run loader test
-			cocache-run loader build loader.ts
-			sed -i 's|/users/|/members/|' loader.ts
-			cocache-run loader call --config config.yaml --namespace users 7 | grep Lin
-			echo the-key | cocache-run secret put shop api-key
-			cocache-run deploy --try 7 | grep Lin`)
+	project := servicetest.Shell{Dir: t.TempDir(), Env: env}
+	template, _ := fs.Sub(os.DirFS(released.Last().Source(t)), "host/author/templates/ts") // the path is valid
+	if err := os.CopyFS(project.Dir, template); err != nil {
+		t.Fatal(err)
 	}
+	project.Run(t, "sh", "-exc", `sed -i s/PROJECT_NAME/users/ *
+		sed -i 's/# networks/networks/; s/file: loader.ts/file: loader.bundle.js/; s/^    loader:/&\n      limits: { timeout: 30s }/' config.yaml
+		cocache-run loader test
+		cocache-run loader build loader.ts
+		sed -i 's|/users/|/members/|' loader.ts
+		cocache-run loader call --config config.yaml --namespace users 7 | grep Lin
+		echo the-key | cocache-run secret put shop api-key
+		cocache-run deploy --try 7 | grep Lin`)
 }

@@ -27,9 +27,5 @@ test_named 'PageOfCommands PageMetrics Reference Document Typings Allocat
   go_test ./cmd/cocache-run ./host/{admin/metrics,config,httpapi,internal/registry,internal/serving/request} \
   ./loaders/js ./runtime/l2 ./tests/{conformance,newcomer}
 
-# Exported names, compared with the last release.
-flags+=(-count=1) # the test cache does not track the source that this test compiles
-test_named ExportedNames go_test ./tests/release/compat
-
 # Counts of Redis commands and allocations, through the Go API.
 ! need_linux || test_named 'Commands Allocations GetAllIsOneTrip' bench_test .

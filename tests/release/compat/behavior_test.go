@@ -1,6 +1,8 @@
 package compat_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -13,11 +15,12 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/pgtest"
+	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/released"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// TestBehavior runs the last three releases' scripts and guides, in the packages that can interpret them.
+// TestBehavior runs the release's scripts and guides, in the packages that can interpret them.
 // It is not parallel, because the scripts measure times, and those of a release cannot be made more patient.
 func TestBehavior(t *testing.T) {
 	for pkg, test := range map[string]string{"script": "TestReleasedScripts", "newcomer": "TestReleasedGuides"} {
@@ -30,17 +33,52 @@ func TestBehavior(t *testing.T) {
 	}
 }
 
-func testExampleConfigurations(t *testing.T, release released.Release, binary string) {
-	configs := []string{"quickstart/config.yaml", "reference/config.yaml", "shop/config.yaml"}
-	if release.AtLeast("0.2.0") {
-		configs = append(configs, "bentocache/config.yaml", "oauth/config.yaml", "postgres/config.yaml")
+func TestExampleConfigurations(t *testing.T) {
+	t.Parallel()
+	shell, binary := servicetest.Shell{Dir: filepath.Join(released.Last().Source(t), "examples")}, servicetest.Build(t)
+	for _, pattern := range []string{"*/config.yaml", "proxy/*.yaml"} {
+		configs, err := fs.Glob(os.DirFS(shell.Dir), pattern)
+		if err != nil || len(configs) == 0 {
+			t.Fatalf("no example matches %s: %v", pattern, err)
+		}
+		for _, config := range configs {
+			if path.Dir(config) != "deploy" { // which needs its secrets
+				shell.Run(t, binary, "validate", "--offline", config)
+			}
+		}
 	}
-	if release.AtLeast("0.5.0") {
-		configs = append(configs, "proxy/live-video.yaml", "proxy/nextjs.yaml", "proxy/wordpress.yaml")
-	}
-	for _, config := range configs {
-		servicetest.Shell{Dir: filepath.Join(release.Source(t), "examples")}.Run(t, binary, "validate", "--offline", config)
-	}
+}
+
+// TestProcessPlugin runs a plug-in that was built with the release's SDK. The fixtures have the modules of the other SDKs.
+func TestProcessPlugin(t *testing.T) {
+	prereq.Linux(t)
+	t.Parallel()
+	program, binary := released.Last().Program(t, "loaders/process/testdata/plugin-go"), servicetest.Build(t)
+	config := fmt.Sprintf(`version: 1
+listen: { http: { address: "${HTTP}" } }
+redis: { mode: embedded }
+namespaces:
+  plugin:
+    codec: raw
+    tags: true
+    loads: { timeout: 5m }
+    loader:
+      process: { file: %q, sha256: "%x" }
+      settings: { table: users }
+      secrets: { api-key: { value: open-sesame, expose: true } }
+      limits: { timeout: 5m, max-memory: 256MiB }
+`, program, sha256.Sum256([]byte(servicetest.ReadFile(t, program))))
+	i := instance{servicetest.Shell{}.Serve(t, binary, servicetest.WriteFile(t, t.TempDir(), "config.yaml", config)), t, binary}
+	i.await(get("plugin/keys/echo%2Fstarted", "started")) // a plug-in may start after the service
+	i.expect(
+		get("plugin/keys/setting%2Ftable", "users"), get("plugin/keys/secret%2Fapi-key", "open-sesame"), absent("plugin/keys/absent"),
+		exchange{"GET plugin/keys/error", "", "", http.StatusBadGateway, `"loaderCode":"E_LUCK"`},
+		exchange{"GET plugin/keys/retry", "", "", http.StatusServiceUnavailable, `"loader-retry"`},
+		get("plugin/keys/tags%2Fa,b", "x"), get("plugin/keys/tags%2Fa,b", "x"), write("DELETE plugin/tags/b", "", ""),
+		exchange{"GET plugin/keys/tags%2Fa,b", "", "Cache-Control: only-if-cached", http.StatusGatewayTimeout, `"not-cached"`},
+		// Only the batch function takes "leave-out" for absent.
+		exchange{"POST plugin/batch/get", `{"keys":["echo/one","leave-out"]}`, "", http.StatusOK, `"status":404`},
+	)
 }
 
 // exampleCalls has the arguments of "loader call" for each example loader, and a part of its value.
@@ -56,26 +94,24 @@ var exampleCalls = map[string]struct{ args, want string }{
 	"shop/products.ts":              {"$FILE kettle", "K-1"},
 }
 
-// TestExampleLoaders calls every loader in the examples of every release. It is not parallel, because a
+// TestExampleLoaders calls every loader in the examples of the release. It is not parallel, because a
 // loader that runs with its configuration has the default timeout.
 func TestExampleLoaders(t *testing.T) {
 	database, api, binary := pgtest.Start(t), startExampleAPI(t), servicetest.Build(t)
 	database.Exec(t, servicetest.ReadFile(t, filepath.Join(released.Last().Source(t), "examples/postgres/schema.sql")))
-	for _, release := range released.All() {
-		shell := servicetest.Shell{Dir: filepath.Join(release.Source(t), "examples"), Env: []string{"API_URL=" + api}}
-		for _, loader := range loadersIn(t, shell.Dir) {
-			parallel(t, release.String()+"/"+loader, func(t *testing.T) {
-				call, isKnown := exampleCalls[loader]
-				if !isKnown {
-					t.Fatal("add this loader to exampleCalls")
-				}
-				args := strings.NewReplacer("$FILE", "--timeout 20s "+loader, "$DATABASE", database.URL, "$API", api).Replace(call.args)
-				got := shell.Run(t, binary, strings.Fields("loader call "+args)...)
-				if !strings.Contains(got, call.want) {
-					t.Errorf("got %s, want a value with %s", got, call.want)
-				}
-			})
-		}
+	shell := servicetest.Shell{Dir: filepath.Join(released.Last().Source(t), "examples"), Env: []string{"API_URL=" + api}}
+	for _, loader := range loadersIn(t, shell.Dir) {
+		parallel(t, loader, func(t *testing.T) {
+			call, isKnown := exampleCalls[loader]
+			if !isKnown {
+				t.Fatal("add this loader to exampleCalls")
+			}
+			args := strings.NewReplacer("$FILE", "--timeout 20s "+loader, "$DATABASE", database.URL, "$API", api).Replace(call.args)
+			got := shell.Run(t, binary, strings.Fields("loader call "+args)...)
+			if !strings.Contains(got, call.want) {
+				t.Errorf("got %s, want a value with %s", got, call.want)
+			}
+		})
 	}
 }
 
@@ -93,7 +129,7 @@ func loadersIn(t *testing.T, examples string) (loaders []string) {
 	return loaders
 }
 
-// startExampleAPI starts the origin of examples/oauth, and of the clock in the first releases.
+// startExampleAPI starts the origin of examples/oauth, and of the clock.
 func startExampleAPI(t *testing.T) string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")

@@ -10,6 +10,20 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+var compressible = `"` + strings.Repeat("compressible ", 400) + `"`
+
+// writes cover every namespace type, so that each has its metrics.
+var writes = []exchange{
+	get("cache/keys/loaded", `"loaded@0"`),
+	absent("cache/keys/absent"),
+	write("PUT cache/keys/large", compressible, ""),
+	write("DELETE versioned-cache/keys/deleted", "", "Cocache-Version: 9"),
+	write("PUT store/keys/a", `{"ref":"loaded"}`, ""),
+	write("PUT versioned-store/keys/a", `"highest"`, "Cocache-Version: 18446744073709551615"),
+	write("PUT set-store/sets/a", `{"members":["text",{"b64":"_w"}]}`, ""),
+	get("join/keys/a", `"loaded@0"`),
+}
+
 // failures provoke error codes on an instance that has run writes.
 var failures = []exchange{
 	{"POST cache/batch/get", "{", "", 400, `"invalid-request"`},
@@ -47,9 +61,9 @@ var failures = []exchange{
 // routes, RESP commands and metrics of a build.
 func networkSurface(t *testing.T, binary string) surface {
 	server := redistest.Start(t)
-	i := start(t, binary, server, startOrigin(t))
+	shell := servicetest.Shell{Env: []string{"REDIS=" + server.Addr, "ORIGIN=" + startOrigin(t).url}}
+	i := instance{shell.Serve(t, binary, "testdata/config.yaml"), t, binary}
 	i.expect(writes...)
-	i.expect(reads...)
 	i.expect(failures...)
 	i.await(exchange{"GET limited/keys/k", "", "", 429, `"rate-limited"`})
 	server.Do(t, "ACL", "SETUSER", "default", "resetkeys")

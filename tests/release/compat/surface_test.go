@@ -4,25 +4,67 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cocache/cocache/tests/support/released"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // surface is a set of names that users depend on, such as flags or routes.
 type surface map[string]bool
 
+// TestInterfaces checks that the working tree has each flag, field, route, error code and metric of the release.
+func TestInterfaces(t *testing.T) {
+	t.Parallel()
+	release := released.Last()
+	old, current := release.Binary(t), servicetest.Build(t)
+	for name, list := range map[string]func(*testing.T, string) surface{
+		"command line": commandLine, "config fields": configFields, "network": networkSurface,
+	} {
+		parallel(t, name, func(t *testing.T) { wantSuperset(t, list(t, old), list(t, current)) })
+	}
+	parallel(t, "generated pages", func(t *testing.T) {
+		wantSuperset(t, generatedPages(t, release.Source(t)), generatedPages(t, "../../.."))
+	})
+	parallel(t, "exit codes", func(t *testing.T) {
+		testExitCodes(t, old)
+		testExitCodes(t, current)
+	})
+}
+
 func wantSuperset(t *testing.T, old, current surface) {
 	t.Helper()
 	t.Logf("the release has %d names and the working tree has %d", len(old), len(current))
-	for _, name := range old.without(current) {
-		t.Errorf("removed or changed since the release: %s", name)
+	for _, name := range slices.Sorted(maps.Keys(old)) {
+		if !current[name] {
+			t.Errorf("removed or changed since the release: %s", name)
+		}
 	}
 }
 
-// without returns the names that other lacks, in order.
-func (s surface) without(other surface) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(name string) bool { return other[name] })
+var (
+	errorRow  = regexp.MustCompile("(?m)^\\| (\\d+) \\| `([\\w-]+)` \\|")
+	metricRow = regexp.MustCompile("(?m)^\\| `(cocache_\\w+)` \\| (\\w+) \\|([^|]*)\\|")
+)
+
+// generatedPages lists all error codes and metrics, of which one instance shows only a part. The unit suite checks
+// that these pages agree with the code.
+func generatedPages(t *testing.T, root string) surface {
+	s := surface{}
+	for _, row := range errorRow.FindAllStringSubmatch(servicetest.ReadFile(t, filepath.Join(root, "docs/reference/errors.md")), -1) {
+		s["error "+row[1]+" "+row[2]] = true
+	}
+	for _, row := range metricRow.FindAllStringSubmatch(servicetest.ReadFile(t, filepath.Join(root, "docs/reference/metrics.md")), -1) {
+		s["metric "+row[1]+" "+row[2]] = true
+		for label := range strings.FieldsSeq(row[3]) {
+			s["metric "+row[1]+" "+strings.Trim(label, "`,")] = true
+		}
+	}
+	return s.require(t, "error 408 request-timeout", "metric cocache_region_up gauge", "metric cocache_fills_total outcome")
 }
 
 // require guards against an extraction that silently finds nothing.

@@ -33,7 +33,7 @@ var secret = []string{
 // loadImage gives Podman the image under test. With -release, that has the release's binary.
 func loadImage(t *testing.T) {
 	run(t, "podman", "tag", run(t, "podman", "pull", "--quiet", "oci:"+imageFile), testedImage)
-	if *release != "" {
+	if *release {
 		replaceBinary(t, testedPackage, testedImage)
 	}
 }

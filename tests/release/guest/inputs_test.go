@@ -44,8 +44,8 @@ func (in *inputs) archive(t *testing.T, architecture string, arguments []string)
 		"node":          filepath.Join(root, "tests/release/guest/testdata/node"),
 		scriptFile:      filepath.Join(root, "tests/e2e/memory/testdata/script.js"),
 	}
-	if *release != "" {
-		links[testedPackage] = released.Version(*release).DebianPackage(t, architecture)
+	if *release {
+		links[testedPackage] = released.Last().DebianPackage(t, architecture)
 	}
 	for name, target := range links {
 		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {

@@ -11,7 +11,7 @@ import (
 
 var (
 	dist        = flag.String("dist", "", "test the packages in this directory, instead of building them")
-	release     = flag.String("release", "", "test the Debian package and the binary of this release, such as 0.8.0")
+	release     = flag.Bool("release", false, "test the Debian package and the binary of the last release")
 	largeMemory = flag.Bool("large-memory", false, "also run the loaders' worst case in a container of 2 GiB")
 	slowdown    = flag.Uint("slowdown", 3, "how many times slower the clock of an amd64 guest runs; raise it on a busy machine")
 	insidePart  = flag.String("inside", "", "the part that this guest runs; only the suite sets it")

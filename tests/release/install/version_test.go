@@ -51,10 +51,8 @@ func TestUsersBuildWithAPatchedGo(t *testing.T) {
 	}
 }
 
-func TestVersionIsNotAnEarlierRelease(t *testing.T) {
-	for _, release := range released.All() {
-		if release.String() == version {
-			t.Errorf("%s is in tests/support/released/COMMITS, so the source needs the next version", version)
-		}
+func TestVersionIsNotTheLastRelease(t *testing.T) {
+	if released.Last().String() == version {
+		t.Errorf("%s is in tests/support/released/COMMITS, so the source needs the next version", version)
 	}
 }

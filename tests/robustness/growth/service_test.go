@@ -18,7 +18,7 @@ import (
 
 var (
 	binaryPath = flag.String("binary", "", "the absolute path of a cocache-run to test instead of the working tree")
-	release    = flag.String("release", "", "a release to test instead of the working tree, such as 0.8.0")
+	release    = flag.Bool("release", false, "test the last release instead of the working tree")
 )
 
 const (
@@ -61,8 +61,8 @@ func newService(t *testing.T, plan, sections string) *service {
 	s := &service{t: t, binary: *binaryPath, redis: redistest.Start(t)}
 	s.client = http.Client{Transport: &http.Transport{DisableCompression: true}, Timeout: requestTimeout}
 	switch {
-	case *release != "":
-		s.binary = released.Version(*release).Binary(t)
+	case *release:
+		s.binary = released.Last().Binary(t)
 	case s.binary == "":
 		s.binary = servicetest.Build(t)
 	}

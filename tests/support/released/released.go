@@ -1,6 +1,5 @@
-// Package released provides the source and the binary of each release, for
-// compatibility tests and benchmarks. The file COMMITS has the version and commit of each earlier
-// release, oldest first.
+// Package released provides the source and the binary of the last release, for
+// compatibility tests. The file COMMITS has its version and commit.
 //
 // Source and binary come from the git history and are cached in cocache-tests
 // under the user's cache directory. Callers must not modify them. Without git or
@@ -29,43 +28,10 @@ var commits string
 // Release is a released commit.
 type Release struct{ version, commit string }
 
-// All returns the releases, oldest first.
-func All() []Release {
-	var all []Release
-	for line := range strings.Lines(commits) {
-		version, commit, _ := strings.Cut(strings.TrimSpace(line), " ")
-		all = append(all, Release{version, commit})
-	}
-	return all
-}
-
-// First returns the oldest release.
-func First() Release { return All()[0] }
-
-// Last returns the newest release.
-func Last() Release { all := All(); return all[len(all)-1] }
-
-// LastThree returns the three newest releases, newest first.
-func LastThree() []Release {
-	all := All()
-	slices.Reverse(all)
-	return all[:3]
-}
-
-// Version returns the release with a version such as "0.2.0". It panics if there is none.
-func Version(version string) Release {
-	for _, r := range All() {
-		if r.version == version {
-			return r
-		}
-	}
-	panic("tests/support/released/COMMITS has no release " + version)
-}
-
-// AtLeast reports whether r is the release with the given version, or a later one.
-func (r Release) AtLeast(version string) bool {
-	all := All()
-	return slices.Index(all, r) >= slices.Index(all, Version(version))
+// Last returns the last release.
+func Last() Release {
+	version, commit, _ := strings.Cut(strings.TrimSpace(commits), " ")
+	return Release{version, commit}
 }
 
 // String returns the version.
@@ -96,9 +62,6 @@ func (r Release) Binary(t testing.TB) string {
 	t.Helper()
 	const dir = "cmd/cocache-run"
 	return r.cached(t, builtName(dir, runtime.GOOS, runtime.GOARCH), func(path string) {
-		r.Source(t) // unpacking needs no lock
-		building.Lock()
-		defer building.Unlock()
 		r.build(t, path, dir, runtime.GOOS, runtime.GOARCH)
 	})
 }
@@ -134,10 +97,6 @@ func (r Release) build(t testing.TB, path, dir, goos, goarch string, flags ...st
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 }
-
-// building lets one release compile at a time. Concurrent go commands would each compile the
-// packages that they have in common.
-var building sync.Mutex
 
 // locks has a mutex for each cache entry, so that parallel tests create it only once.
 var locks sync.Map

@@ -32,7 +32,8 @@ func TestEntryIsCreatedOncePerCommit(t *testing.T) {
 	useCacheDir(t, t.TempDir())
 	var created atomic.Int64
 	var group sync.WaitGroup
-	for _, r := range []Release{First(), Last(), First(), Last(), First(), Last()} {
+	other := Release{"1.0.0", "other"}
+	for _, r := range []Release{other, Last(), other, Last(), other, Last()} {
 		group.Go(func() {
 			wantEntry(t, r.cached(t, "entry", func(path string) {
 				created.Add(1)

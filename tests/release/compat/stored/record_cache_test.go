@@ -263,9 +263,7 @@ namespaces:
 	keys := r.keys()
 	r.replace(keys, `"history":"\d+`, `"history":"{{SYSTEM}}`)
 	r.replace(keys, `"position":\d+`, `"position":{{POSITION}}`)
-	if strings.Contains(string(r.write(command("", "GET", key)).Body), `"started"`) {
-		r.replace(keys, `"started":"[^"]+`, `"started":"{{STARTED}}`)
-	}
+	r.replace(keys, `"started":"[^"]+`, `"started":"{{STARTED}}`)
 	r.ask(schema,
 		sql("select system_identifier from pg_control_system()", "{{SYSTEM}}"),
 		sql("select lsn - '0/0' from pg_create_logical_replication_slot('cocache', 'pgoutput')", "{{POSITION}}"),

@@ -2,9 +2,11 @@ package stored_test
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cocache/cocache/tests/support/servicetest"
@@ -32,7 +34,7 @@ func recordDeployments(r *recorder) {
 	config := deployedConfig(true)
 	r.write(start(config),
 		deploy(path, returning("one")), put("deployed/keys/discarded", `"stored"`),
-		deploy(path+"?invalidate=true"+r.from("0.7.0", "&message="+url.QueryEscape(`Fix the "größe" of <b> & co`)), returning("two")),
+		deploy(path+"?invalidate=true&message="+url.QueryEscape(`Fix the "größe" of <b> & co`), returning("two")),
 		put("deployed/keys/kept", `"stored"`),
 	)
 	history := get(path, `"version":2`).document().awaited()
@@ -97,44 +99,33 @@ func recordModules(r *recorder) {
 	for _, language := range []string{"assemblyscript", "c", "rust"} {
 		code[language] = r.source(guests + language + "/guest.wasm")
 	}
-	languages := []string{"assemblyscript", "c", "go", "rust"}
-	deploys := r.release.AtLeast("0.2.0")
-	config := listeners + r.from("0.4.0", proxyListener) + defaults + r.from("0.2.0", tokens+deploySettings+`databases: { main: { url: "{{DATABASE}}", limits: { timeout: 1m } } }
-`) + "namespaces:\n  orgs: { type: store, codec: raw }\n"
+	code["script"] = r.bundle(guestScript)
+	languages := slices.Sorted(maps.Keys(code))
+	config := listeners + proxyListener + defaults + tokens + deploySettings + `databases: { main: { url: "{{DATABASE}}", limits: { timeout: 1m } } }
+namespaces:
+  orgs: { type: store, codec: raw }
+`
 	routes := "routes:\n"
-	if deploys {
-		code["script"], languages = r.bundle(guestScript), append(languages, "script")
-	}
 	for _, name := range languages {
-		engine := "deployable: true"
-		if !deploys {
-			engine = "wasm: { file: " + name + ".wasm }"
-			r.ask(file(name+".wasm", code[name]))
-		}
-		config += fmt.Sprintf(`  %s:
-    type: cache
-    codec: raw%s
+		config += "  " + name + `:
+    codec: raw
+    tags: true
     loader:
-      %s
+      deployable: true
       settings: { table: users }
       secrets: { api-key: { value: open-sesame, expose: true } }
       limits: { timeout: 5m, max-memory: 256MiB }
-      allow: { http: ["{{ORIGIN}}"], networks: [127.0.0.0/8], namespaces: [orgs]%s }
-`, name, r.from("0.2.0", "\n    tags: true"), engine, r.from("0.2.0", ", databases: [main]"))
+      allow: { http: ["{{ORIGIN}}"], networks: [127.0.0.0/8], namespaces: [orgs], databases: [main] }
+`
 		routes += fmt.Sprintf("  - { path: \"/%s/{key}\", namespace: %[1]s, key: \"{key}\", loader-headers: [X-User] }\n", name)
 	}
-	config += r.from("0.4.0", routes)
-	if deploys {
-		database := sql("select 1", "")
-		r.write(database, start(config))
-		for _, name := range languages {
-			r.write(deploy(name+"/deployments", code[name]))
-		}
-		r.ask(database)
-		r.restart(config)
-	} else {
-		r.ask(start(config))
+	database := sql("select 1", "")
+	r.write(database, start(config+routes))
+	for _, name := range languages {
+		r.write(deploy(name+"/deployments", code[name]))
 	}
+	r.ask(database)
+	r.restart(config + routes)
 	r.ask(put("orgs/keys/7", "Acme").with("Content-Type: text/plain"))
 	for _, name := range languages {
 		r.askGuest(name)
@@ -160,25 +151,17 @@ func (r *recorder) askGuest(name string) {
 		// Only the batch function takes "leave-out" for absent.
 		send("POST "+name+"/batch/get", `{"keys":["echo/one","leave-out","echo/two"]}`, http.StatusOK, "404").document("detail", "title", "ttl", "source", "etag"),
 	)
-	if r.release.AtLeast("0.2.0") {
-		r.ask(value("tags/a,b", "x"), value("tags/a,b", "x"), remove(name+"/tags/b"), notCached("tags/a,b"),
-			value("query/select $1::int as n, $2::text as nothing, $3::bytea as blob, $4::text[] as list", "7"))
-	}
-	if r.release.AtLeast("0.3.0") {
-		r.ask(fails("respond/earl", http.StatusTeapot, "tea\n\npot"))
-	}
-	if r.release.AtLeast("0.4.0") {
-		r.ask(get("/"+name+"/header", "ada").with("X-User: ada"))
-	}
+	r.ask(value("tags/a,b", "x"), value("tags/a,b", "x"), remove(name+"/tags/b"), notCached("tags/a,b"),
+		value("query/select $1::int as n, $2::text as nothing, $3::bytea as blob, $4::text[] as list", "7"))
+	r.ask(fails("respond/earl", http.StatusTeapot, "tea\n\npot"))
+	r.ask(get("/"+name+"/header", "ada").with("X-User: ada"))
 	if name == "script" {
 		return
 	}
 	const trace = "0af7651916cd43dd8448eb211c80319c"
 	r.ask(value("traceparent", trace).with("Traceparent: 00-" + trace + "-b7ad6b7169203331-01"))
-	if r.release.AtLeast("0.6.0") {
-		r.ask(value("impatient/ORIGIN/slow", "fallback"), value("follow/ORIGIN/moved", "202"), value("manual/ORIGIN/moved", "302 /echo"),
-			fails("error/ORIGIN/moved", http.StatusBadGateway, "loader-failed"), value("grpc/sORIGIN/grpc", "5 message"))
-	}
+	r.ask(value("impatient/ORIGIN/slow", "fallback"), value("follow/ORIGIN/moved", "202"), value("manual/ORIGIN/moved", "302 /echo"),
+		fails("error/ORIGIN/moved", http.StatusBadGateway, "loader-failed"), value("grpc/sORIGIN/grpc", "5 message"))
 }
 
 // builtInScript uses modules of Node.js, which a bundle does not contain.
@@ -202,8 +185,7 @@ func recordBundles(r *recorder) {
 		{"built-in", builtInScript, `["ab","kept","YWJj","ba7816bf`},
 		{"fallbacks", `"use fallbacks"
 export const load = () => { try { return new Intl.ListFormat("xx").format([]) } catch { return "fallback" } }`, "fallback"},
-		// Release 0.6.0 adds the directive itself.
-		{"no-fallbacks", r.from("0.7.0", `"use no fallbacks"`) + `
+		{"no-fallbacks", `"use no fallbacks"
 if (typeof WebSocket === "undefined") throw new Error("this library needs WebSocket")
 export const load = () => "started"`, "started"},
 	}

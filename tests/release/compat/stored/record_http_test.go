@@ -21,22 +21,18 @@ namespaces:
 	stored := []question{
 		get("/page?b=2&a=1", "@written").keeping("Etag", "Cache-Control", "Date"),
 		get("/large", "@written"),
+		get("/public", "@written"), get("/public", "@written").with("Cookie: session=1"),
 		send("GET /missing", "", http.StatusNotFound, "@written"),
 		get("/scripted/200", "@written"),
 		send("GET /scripted/410", "", http.StatusGone, "@written"),
 		send("GET scripted/keys/300", "", http.StatusMultipleChoices, "@written"),
 		variant("de"), variant("en"),
-	}
-	if r.release.AtLeast("0.7.0") { // these give the index of variants a second list of names
-		stored = append(stored, variant("ja").with("X-Theme: dark"), variant("ja").with("X-Theme: light"))
-	}
-	if r.release.AtLeast("0.5.0") { // an earlier public entry may be one user's, so it is loaded again
-		stored = append(stored, get("/public", "@written"), get("/public", "@written").with("Cookie: session=1"))
+		variant("ja").with("X-Theme: dark"), variant("ja").with("X-Theme: light"), // these give the index a second list of names
 	}
 	r.write(start(config))
 	r.store(stored...)
 	r.store(get("/private", "@written"))
-	r.write(command(r.from("0.7.0", "Cocache-Vary"), "GET", "cocache:{}site:/varying"))
+	r.write(command("Cocache-Vary", "GET", "cocache:{}site:/varying"))
 	r.restart(config)
 	r.ask(stored...)
 	r.ask(send("GET /page?b=2&a=1", "", http.StatusNotModified, "").with(`If-None-Match: "written"`),
@@ -125,10 +121,8 @@ namespaces:
 			get("/page?b=2&a=1", "@"+phase).keeping("Cache-Control", "Etag"), get("/large", "@"+phase),
 			get("/account", "ada@"+phase).with("X-User: ada"), get("/account", "grace@"+phase).with("X-User: grace"),
 		}
-		if r.release.AtLeast("0.6.0") {
-			for _, host := range []string{"one.example.com", "two.example.com"} {
-				reads = append(reads, get("/url", host+"/url@"+phase).with("Host: "+host), get("/plain", host+"/plain@"+phase).with("Host: "+host))
-			}
+		for _, host := range []string{"one.example.com", "two.example.com"} {
+			reads = append(reads, get("/url", host+"/url@"+phase).with("Host: "+host), get("/plain", host+"/plain@"+phase).with("Host: "+host))
 		}
 		return reads
 	}

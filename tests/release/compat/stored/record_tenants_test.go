@@ -111,8 +111,7 @@ func recordUsage(r *recorder) {
 	shop := r.createTenant("shop")
 	r.write(shop.cart(), shop.cart(), shop.product("k", "secret-1"))
 	r.restart(tenantsConfig)
-	// Release 0.3.0 lists the counts that belong to no namespace as _tenant. The totals include them.
-	measured := []string{"storageBytes", "storageMeasured", "adminRequests", "updated", "_tenant"}
+	measured := []string{"storageBytes", "storageMeasured", "adminRequests", "updated"}
 	r.ask(get(shop.path+"/usage", `"reads":3`).document(measured...), shop.putCart(),
 		get(shop.path+"/usage", `"writes":2`).document(append(measured, "cpuSeconds")...).awaited())
 }
@@ -185,19 +184,18 @@ func recordCopiedTenants(r *recorder) {
 	isCurrent := get(shop.path+"/regions", `"state":"current"`).awaited()
 	eu.write(isCurrent)
 	us.write(shop.product("discarded", "secret-1").awaited(), shop.product("discarded", "secret-1"), shop.putCart())
-	var want []question
-	if r.release.AtLeast("0.5.0") { // the follower raises the generation of the cache
-		r.writer.stop("us")
-		eu.write(shop.putSecret("secret-2"))
-		us.write(start(follower), shop.product("discarded", "secret-2").awaited())
-		us.store(shop.product("kept", "secret-2"))
-		want = append(want, shop.product("kept", "secret-2").with("Cache-Control: only-if-cached"))
-	}
+
+	// The follower raises the generation of the cache.
+	r.writer.stop("us")
+	eu.write(shop.putSecret("secret-2"))
+	us.write(start(follower), shop.product("discarded", "secret-2").awaited())
+	us.store(shop.product("kept", "secret-2"))
 	r.writer.stop("eu")
 
 	// The follower serves without its home region.
 	us.restart(follower)
-	us.ask(append(want, shop.product("new", "secret-").awaited(), shop.describe(), shop.cart(), refused(shop.revoked))...)
+	us.ask(shop.product("kept", "secret-2").with("Cache-Control: only-if-cached"), shop.product("discarded", "secret-2"),
+		shop.describe(), shop.cart(), refused(shop.revoked))
 
 	// The link still ties the records together. Otherwise the follower's would be a tenant of its own.
 	eu.ask(append(eu.keys(), start(home), shop.putSecret("secret-3").awaited(), shop.revoke("owner"))...)
@@ -237,16 +235,13 @@ func recordRegionLog(r *recorder) {
 	r.writer.stop("us")
 
 	eu.write(remove("keyed/keys/missed"), remove("tagged/tags/t"), send("POST /admin/v1/namespaces/whole/invalidate-all", "", http.StatusOK, ""))
-	missed := []question{absent("keyed/keys/missed"), absent("tagged/keys/k"), absent("whole/keys/k"), tooOld("versioned/keys/k", "4")}
-	if r.release.AtLeast("0.4.0") {
-		eu.write(remove("keyed/prefixes/p."))
-		missed = append(missed, absent("keyed/keys/p.missed"))
-	}
+	eu.write(remove("keyed/prefixes/p."))
 	last := position(eu.write(remove("versioned/keys/k").with("Cocache-Version: 5")))
 	eu.restart(euConfig)
 	us.ask(append(us.keys(), start(usConfig), absent("versioned/keys/k").with(last).awaited())...)
-	// A sweep would remove the last key, and so would reading the log from its start.
-	us.ask(append(missed, get("keyed/keys/before", "stored"), metric("cocache_region_sweeps_total", "0"))...)
+	us.ask(absent("keyed/keys/missed"), absent("keyed/keys/p.missed"), absent("tagged/keys/k"), absent("whole/keys/k"), tooOld("versioned/keys/k", "4"))
+	// A sweep would remove this key, and so would reading the log from its start.
+	us.ask(get("keyed/keys/before", "stored"), metric("cocache_region_sweeps_total", "0"))
 }
 
 // recordSavedInvalidations stops the writer while Redis refuses its invalidations. A file that cannot be read

@@ -24,46 +24,41 @@ import (
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-var record = flag.String("record", "", "write the fixture of this release")
+var record = flag.Bool("record", false, "write the fixture of the last release")
 
-// scenarios cover every stored format. A release that adds a format adds it here.
-var scenarios = map[string]struct {
-	since  string
-	record func(*recorder)
-}{
-	"entries":             {"0.1.0", recordEntries},
-	"frames":              {"0.1.0", recordFrames},
-	"modules":             {"0.1.0", recordModules},
-	"tags":                {"0.2.0", recordTags},
-	"deployments":         {"0.2.0", recordDeployments},
-	"checkpoint":          {"0.2.0", recordCheckpoint},
-	"quota":               {"0.2.0", recordQuota},
-	"logs":                {"0.2.0", recordLogs},
-	"tenants":             {"0.3.0", recordTenants},
-	"usage":               {"0.3.0", recordUsage},
-	"responses":           {"0.3.0", recordResponses},
-	"region-log":          {"0.3.0", recordRegionLog},
-	"prefixes":            {"0.4.0", recordPrefixes},
-	"route-rules":         {"0.4.0", recordRouteRules},
-	"copied-tenants":      {"0.4.0", recordCopiedTenants},
-	"invalidation-log":    {"0.5.0", recordInvalidationLog},
-	"key-samples":         {"0.5.0", recordKeySamples},
-	"fetch-handlers":      {"0.5.0", recordFetchHandlers},
-	"saved-invalidations": {"0.6.0", recordSavedInvalidations},
-	"revocations":         {"0.6.0", recordRevocations},
-	"generations":         {"0.6.0", recordGenerations},
-	"bundles":             {"0.6.0", recordBundles},
-	"expired-tags":        {"0.7.0", recordExpiredTags},
-	"suspensions":         {"0.7.0", recordSuspensions},
-	"deleted-tenants":     {"0.8.0", recordDeletedTenants},
+// scenarios cover every stored format. A change that adds a format adds it here.
+var scenarios = map[string]func(*recorder){
+	"entries":             recordEntries,
+	"frames":              recordFrames,
+	"modules":             recordModules,
+	"tags":                recordTags,
+	"deployments":         recordDeployments,
+	"checkpoint":          recordCheckpoint,
+	"quota":               recordQuota,
+	"logs":                recordLogs,
+	"tenants":             recordTenants,
+	"usage":               recordUsage,
+	"responses":           recordResponses,
+	"region-log":          recordRegionLog,
+	"prefixes":            recordPrefixes,
+	"route-rules":         recordRouteRules,
+	"copied-tenants":      recordCopiedTenants,
+	"invalidation-log":    recordInvalidationLog,
+	"key-samples":         recordKeySamples,
+	"fetch-handlers":      recordFetchHandlers,
+	"saved-invalidations": recordSavedInvalidations,
+	"revocations":         recordRevocations,
+	"generations":         recordGenerations,
+	"bundles":             recordBundles,
+	"expired-tags":        recordExpiredTags,
+	"suspensions":         recordSuspensions,
+	"deleted-tenants":     recordDeletedTenants,
 }
 
 // TestRecord has the release write data, and then answer questions about a restored copy of it.
 func TestRecord(t *testing.T) {
-	if *record == "" {
-		prereq.OptIn(t, false, "-record VERSION")
-	}
-	release := released.Version(*record)
+	prereq.OptIn(t, *record, "-record")
+	release := released.Last()
 	path := fixturePath(release.String())
 	var mu sync.Mutex
 	fixture := map[string][]step{}
@@ -73,14 +68,14 @@ func TestRecord(t *testing.T) {
 	recorded := maps.Clone(fixture)
 	t.Cleanup(func() { writeFixture(t, path, fixture) })
 	for name, scenario := range scenarios {
-		if recorded[name] != nil || !release.AtLeast(scenario.since) {
+		if recorded[name] != nil {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			binary := release.Binary(t)
 			r := &recorder{t: t, release: release, writer: newPlayer(t, binary, "written"), reader: newPlayer(t, binary, "today"), steps: new([]step)}
-			scenario.record(r)
+			scenario(r)
 			newPlayer(t, binary, "today").play(*r.steps) // which fails if an answer depends on the run
 			if !t.Failed() {
 				mu.Lock()
@@ -105,14 +100,6 @@ func (r *recorder) at(site string) *recorder {
 	other := *r
 	other.site = site
 	return &other
-}
-
-// from returns a text if the release is not older than a version.
-func (r *recorder) from(version, text string) string {
-	if r.release.AtLeast(version) {
-		return text
-	}
-	return ""
 }
 
 // question is a step with a part of its answer. That part keeps a broken scenario from being recorded.

@@ -1,4 +1,4 @@
-# Every build reads this file, so it uses only fields of the first release.
+# Both builds read this file.
 version: 1
 listen:
   http: { address: "${HTTP}" }
@@ -22,13 +22,9 @@ defaults:
     limits: { timeout: 5m, max-output-bytes: 8KiB }
 namespaces:
   cache: { type: cache, compress: { kind: zstd }, loader: { js: { file: loader.js } } }
-  stale: { type: cache, stale-ttl: 30m, loader: { js: { file: loader.js } } }
   versioned-cache: { type: versioned-cache, compress: { kind: zstd }, loader: { js: { file: loader.js } } }
   store: { type: store, compress: { kind: zstd } }
   versioned-store: { type: versioned-store, compress: { kind: zstd } }
   set-store: { type: set-store, max-set-members: 3 }
   join: { type: join, left: store, right: cache, on: { pointer: /ref } }
-  raw: { type: store, codec: raw }
-  string: { type: store, codec: string }
-  msgpack: { type: store, codec: msgpack }
   limited: { type: store, rate-limit: { per-second: 1, burst: 1 } }
