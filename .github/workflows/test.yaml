@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [short, unit, system, lint, compat, install, libraries, slow, race]
+        stage: [short, unit, system, compat, install, libraries, slow, race, lint]
     runs-on: ubuntu-24.04
     container:
       image: golang:1.26-bookworm # .ci/run needs Debian 12
@@ -37,7 +37,7 @@ jobs:
         run: |
           .ci/run setup
           echo "go=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
-      - name: Keep the test user's modules, compiled packages and builds of releases
+      - name: Keep the test user's modules, compiled packages and build of the last release
         uses: actions/cache@v6
         with:
           path: |
