@@ -119,7 +119,7 @@ func examplesOf(page string) (g guide, examples int, err error) {
 		case b.language == "mermaid" || b.marks["untested"] != "":
 			continue
 		case b.language == "text" && i > 0 && blocks[i-1].language == "sh" && !blocks[i-1].has("untested"):
-			g.tested += fenced("text", b.body)
+			g.tested += outputAt(b.line+1, b.body)
 			continue
 		case b.language == "sh" && b.has("eventually"):
 			g.tested += eventuallyMarker + "\n" + fenced("sh", b.body)
@@ -149,6 +149,11 @@ func examplesOf(page string) (g guide, examples int, err error) {
 
 func fenced(language, body string) string { return "```" + language + "\n" + body + "```\n" }
 
+// outputAt is a block of expected output, which a failure reports under a line of the page.
+func outputAt(line int, body string) string {
+	return fmt.Sprintf("```text\n%s```\n<!-- line %d -->\n", body, line)
+}
+
 func isNamedElsewhere(file string, blocks []block, own int) bool {
 	others := slices.Delete(slices.Clone(blocks), own, own+1)
 	return slices.ContainsFunc(others, func(b block) bool { return strings.Contains(b.body, file) && !b.has("untested") })
@@ -156,7 +161,7 @@ func isNamedElsewhere(file string, blocks []block, own int) bool {
 
 // commandsFor validates the configuration that a fragment was completed to, and serves it on request.
 func commandsFor(fragment block) string {
-	commands := fenced("sh", fmt.Sprintf("cocache-run validate example.yaml --offline # line %d\n", fragment.line)) + fenced("text", "example.yaml: ok\n")
+	commands := fenced("sh", fmt.Sprintf("cocache-run validate example.yaml --offline # line %d\n", fragment.line)) + outputAt(fragment.line, "example.yaml: ok\n")
 	if fragment.has("serve") {
 		commands += fenced("sh", "start_server \"$scratch/service\" 'cocache-run example.yaml'\nln -sf \"$scratch/service.log\" .\n")
 	}

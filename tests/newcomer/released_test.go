@@ -3,33 +3,47 @@ package newcomer
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/tests/manual"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/released"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
-// TestReleasedGuides follows the guides of the last release with today's binary. A guide starts from the
-// release's example API, and from a project that the release has created.
+// TestReleasedGuides follows the last release's guides and the examples of its reference with today's binary.
+// A page starts from the release's example API, and from a project that the release has created.
 func TestReleasedGuides(t *testing.T) {
 	released.OptIn(t)
 	prereq.Program(t, "curl", "install the package curl")
 	bin, release := filepath.Dir(servicetest.Build(t)), released.Last()
 	example := &exampleProject{source: release.Source(t), binary: release.Binary(t), dir: t.TempDir(), bin: t.TempDir()}
-	essence := func(_, page string) string {
-		g, isTested := guideOf(page)
-		if !isTested {
-			return ""
+	for pattern, guideIn := range map[string]func(page string) (guide, bool){
+		"docs/guides/*.md": guideOf,
+		"docs/reference/*.md": func(page string) (guide, bool) {
+			g, examples, _ := examplesOf(page) // TestExamples reports the errors
+			return g, examples > 0 && !strings.Contains(page, manual.Notice)
+		},
+	} {
+		essence := func(_, page string) string {
+			g, isTested := guideIn(page)
+			if !isTested {
+				return ""
+			}
+			// Line numbers change with the prose.
+			steps := stepsOf(t, lineComment.ReplaceAllString(g.tested, ""))
+			for i := range steps {
+				steps[i].wantLine = 0
+			}
+			return fmt.Sprint(g.needs, steps)
 		}
-		steps := stepsOf(t, g.tested)
-		for i := range steps {
-			steps[i].wantLine = 0 // it changes with the prose
-		}
-		return fmt.Sprint(g.needs, steps)
+		released.RunFiles(t, root, pattern, essence, func(t *testing.T, file released.File) {
+			g, _ := guideIn(servicetest.ReadFile(t, filepath.Join(example.source, file.Name)))
+			g.follow(t, file, bin+":"+example.bin, example)
+		})
 	}
-	released.RunFiles(t, root, "docs/*/*.md", essence, func(t *testing.T, file released.File) {
-		g, _ := guideOf(servicetest.ReadFile(t, filepath.Join(example.source, file.Name)))
-		g.follow(t, file, bin+":"+example.bin, example)
-	})
 }
+
+var lineComment = regexp.MustCompile(`(?m) # line \d+$`)

@@ -71,6 +71,7 @@ func stepsOf(t *testing.T, page string) (steps []step) {
 		case language == "text" && len(steps) > 0:
 			steps[len(steps)-1].want = body
 			steps[len(steps)-1].wantLine = 1 + strings.Count(page[:at[4]], "\n")
+			_, _ = fmt.Sscanf(page[at[1]:], "\n<!-- line %d -->", &steps[len(steps)-1].wantLine) // only outputAt adds that
 		case name != nil:
 			script := fmt.Sprintf("mkdir -p %s\ncat > %s <<'END-OF-FILE'\n%sEND-OF-FILE\n", filepath.Dir(name[1]), name[1], body)
 			steps = append(steps, step{script: script})
