@@ -50,6 +50,7 @@ const (
 	opI64GeU       opcode = 0x5a
 	opI32Clz       opcode = 0x67
 	opI32Ctz       opcode = 0x68
+	opI32Popcnt    opcode = 0x69
 	opI32Add       opcode = 0x6a
 	opI32Sub       opcode = 0x6b
 	opI32Mul       opcode = 0x6c

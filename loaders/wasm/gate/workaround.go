@@ -53,6 +53,9 @@ func (f *function) compute(i *instruction) {
 		f.branchingInstruction(i, typeI32)
 	case opI64Clz, opI64Ctz, opF32ConvertI64U, opF64ConvertI64U:
 		f.branchingInstruction(i, typeI64)
+	case opI32Popcnt: // on arm64, it counts all 64 bits of a register, and the copy clears the upper half
+		f.copyValue(typeI32)
+		f.code.add(i)
 	case opI64x2Bitmask:
 		// The arm64 compiler builds the result in steps, and loses it if it is evicted between them.
 		// A value that the next instruction consumes is not evicted.

@@ -60,6 +60,12 @@ var faults = []struct {
 	}},
 	{"remainder", []platform{arm64}, resultNeededLast(0x70)},
 	{"bitmask", []platform{arm64}, resultNeededLast(0xfdc4)},
+	{"population count", []platform{arm64}, func(f *function, n int) {
+		signed := operationOf([]opcode{0x2c, 0x2e, 0xc0, 0xc1, 0xfd15, 0xfd18}[n%6]) // loads, extensions and lanes
+		f.apply(signed, func(n int) { f.input(signed.params[n]) })
+		f.op(0x69) // i32.popcnt
+		f.output(f.save(i32))
+	}},
 	{"leading zeros", []platform{oldAMD64}, func(f *function, others int) {
 		f.get(mode)
 		f.op(opI32Eqz)
