@@ -129,14 +129,6 @@ func (i instance) await(e exchange) {
 	})
 }
 
-// background starts an exchange and returns a function that waits for it.
-func (i instance) background(e exchange) (wait func()) {
-	var group sync.WaitGroup
-	group.Go(func() { i.expect(e) })
-	i.t.Cleanup(group.Wait)
-	return group.Wait
-}
-
 // admin returns the body of a successful request to the admin listener.
 func (i instance) admin(request string) string {
 	i.t.Helper()

@@ -36,11 +36,16 @@ func TestInterfaces(t *testing.T) {
 	})
 }
 
+// removedNames are gone on purpose since the last release. One that the manual showed needs an upgrade step in the changelog.
+var removedNames = []string{
+	"admin /admin/v1/fleet get 200 application/json instances olderRelease", // no instance of a mixed fleet can have it
+}
+
 func wantSuperset(t *testing.T, old, current surface) {
 	t.Helper()
 	t.Logf("the release has %d names and the working tree has %d", len(old), len(current))
 	for _, name := range slices.Sorted(maps.Keys(old)) {
-		if !current[name] {
+		if !current[name] && !slices.Contains(removedNames, name) {
 			t.Errorf("removed or changed since the release: %s", name)
 		}
 	}
