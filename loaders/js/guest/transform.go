@@ -10,6 +10,7 @@ import (
 
 	"github.com/evanw/esbuild/pkg/api"
 
+	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -34,6 +35,8 @@ type input struct {
 
 // nullishSyntax is ?., ?? and the logical assignments. esbuild writes them as conditions, which are slower.
 var nullishSyntax = []string{"optional-chain", "nullish-coalescing", "logical-assignment"}
+
+var freezesThis = lazy.Regexp(`\.(freeze|seal|preventExtensions)\(this\)`)
 
 func (in input) mentions(text string) bool { return bytes.Contains(in.source, []byte(text)) }
 
@@ -124,8 +127,13 @@ func (in input) lower(source string, module bool) (string, []byte, error) {
 	for _, syntax := range in.lowered {
 		options.Supported[syntax] = false
 	}
+	if in.mentions("(this)") && freezesThis().Match(in.source) { // goja cannot add a subclass's private members to such an object
+		for _, syntax := range []string{"class-private-field", "class-private-method", "class-private-accessor"} {
+			options.Supported[syntax] = false
+		}
+	}
 	if !isBundle(in.source, false) { // the commands bundle every script, and it must compute the same without that
-		options.KeepNames = !in.mentions(nameHelperText) // another bundler may have kept them
+		options.KeepNames = !in.mentions(nameHelperText) && !in.mentions(`,"name",{value`) // another bundler may have kept them
 		options.Define = map[string]string{"global": "globalThis"}
 	}
 	r := api.Transform(source, options)

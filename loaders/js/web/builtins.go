@@ -19,8 +19,8 @@ func operatorNatives(r *Realm) members { return members{"pow": r.pow} }
 // mathFunctions replace those of the engine that miss whole numbers, or lose many digits.
 var mathFunctions = map[string]func(x float64) float64{
 	"log":   power.Ln,
-	"log2":  func(x float64) float64 { return power.Log(x, 2) },
-	"log10": func(x float64) float64 { return power.Log(x, 10) },
+	"log2":  power.Log2,
+	"log10": power.Log10,
 	"acos":  func(x float64) float64 { return math.Atan2(math.Sqrt((1-x)*(1+x)), x) },
 	"asin":  func(x float64) float64 { return math.Atan2(x, math.Sqrt((1-x)*(1+x))) },
 }

@@ -11,6 +11,12 @@ const object = { p: «literal», q: "1", inner: { p: 2, method(...args) { return
   method() { return note(this === object) }, curry: () => sum,
   get logged() { return note(this.p) }, set logged(value) { this.p = note(value) } }
 function limit({ page, ...rest }, size = page * 10) { return [size, rest] }
+function rests(source) {
+  const { inner: [{ logged = 1, ...others }], late = logged } = { inner: [source] }
+  for (var { size, ...item } of [source]) note([size, item])
+  try { throw source } catch ({ p, ...thrown }) { note([p, thrown]) }
+  return [late, others, ((first, { q, ...rest } = source, last = q, ...more) => [rest, last, more])(1)]
+}
 class Base { get inherited() { return note(this.stored) } set inherited(value) { this.stored = note(value) } method() { return this.stored } }
 class Subject extends Base {
   #field = «literal»
@@ -49,12 +55,13 @@ var (
 		"`<${«expression»}>`", "[«expression», ...list, «expression»]", "sum(«expression», ...list)", "«chain»", "«chain»", "«chain»",
 		"{ ...object.inner, [note('key')]: «expression», ...«expression» }.key", "{ x: 1, ...{ get y() { return «target» } }, z: 2 }.z",
 		"{ p: «target», ...c } = { p: «expression», r: 1 }", "[«target» = «expression», ...b] = [«expression», 1]",
+		"rests(«source»)", "{ inner: { logged: «target», ...c }, q: a = «expression» } = { inner: «source» }",
 		"limit({ page: «expression», sort: 1 })", "#field in Object(«expression»)", "delete object.inner?.missing", "delete nothing?.p.q",
 	}
-	chainStarts = []string{"nothing", "object", "object.inner", "object.missing", "note(nothing)", "this", "(await object)", "(await nothing)", "sum", "super.method"}
+	chainStarts = []string{"nothing", "object", "object.inner", "object.missing", "note(nothing)", "this", "(await object)", "(await nothing)", "sum", "super.method", "object.curry()"}
 	chainLinks  = []string{
 		"?.inner", ".inner", "?.p", "?.[note('inner')]", "?.method(«expression»)", "?.method(...list)", ".method?.()", ".method(...list, «expression»)",
-		".missing?.(...list)", "?.curry()(1)", "?.(«expression»)", "?.(...list)", "?.#field", "?.#method(...list)",
+		".missing?.(...list)", "?.curry()(1)", "(1)", "?.(1)", "?.(«expression»)", "?.(...list)", "?.#field", "?.#method(...list)",
 	}
 )
 
@@ -67,6 +74,9 @@ func expressionProgram(g *generator) string {
 		case "expression":
 			return g.expression(2, false)
 		case "harmless": // it must not throw
+			if !g.isDynamic && g.oneIn(4) {
+				return "typeof super.method"
+			}
 			return g.pick("list[1]++", "--list[1]", "-object.inner.p", "nothing?.method(...list)", "object.inner.p **= 2", "4 ** 1.5")
 		}
 		return g.repeat(12, "\n", func() string {
@@ -92,6 +102,11 @@ func (g *generator) fillExpression(pattern string, depth int, canAwait bool) str
 				return "object.logged"
 			}
 			return g.pick(targets...)
+		case "source":
+			if g.isDynamic { // there, a pattern with a rest gives getters another this
+				return "({ logged: 2, p: 3, q: 4 })"
+			}
+			return g.pick("object", "object", "new Map([[1, 2]])", "new Proxy(object, {})", "'ab'", "nothing")
 		case "assign":
 			return g.pick("=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "&&=", "||=", "??=")
 		case "operator":

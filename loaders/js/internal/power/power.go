@@ -1,4 +1,4 @@
-// Package power computes powers and logarithms with about 100 bits, and rounds them once. Go's functions can be
+// Package power computes powers and logarithms with about 90 bits, and rounds them once. Go's functions can be
 // off by many units in the last place, so that 64 ** 1.5 is below 512.
 package power
 
@@ -35,12 +35,17 @@ func wholePower(x float64, n int) float64 {
 	return result.times(square).high
 }
 
-// Log returns the logarithm of x to a base above 1.
-func Log(x, base float64) float64 {
+// Log2 is math.Log2.
+func Log2(x float64) float64 { return logarithm(x, ln2) }
+
+// Log10 is math.Log10.
+func Log10(x float64) float64 { return logarithm(x, ln10) }
+
+func logarithm(x float64, ofBase wide) float64 {
 	if !(x > 0) || math.IsInf(x, 1) {
 		return math.Log(x)
 	}
-	return log(x).over(log(base)).high
+	return log(x).over(ofBase).high
 }
 
 // Ln is math.Log, which on amd64 is far off for subnormal numbers.
@@ -51,7 +56,10 @@ func Ln(x float64) float64 {
 	return math.Log(x)
 }
 
-var ln2 = wide{math.Ln2, 2.3190468138462996e-17}
+var (
+	ln2  = wide{math.Ln2, 2.3190468138462996e-17}
+	ln10 = wide{math.Ln10, -2.1707562233822494e-16}
+)
 
 // log improves Go's logarithm by one step of Newton's method. x must be positive and finite.
 func log(x float64) wide {
@@ -74,7 +82,10 @@ func exp(x wide) float64 {
 func expm1(x wide) wide {
 	x = wide{x.high / 64, x.low / 64}
 	var sum wide
-	for n := 10.0; n > 0; n-- {
+	for n := 10.0; n > 4; n-- { // these terms are too small to need more bits
+		sum.high = (sum.high + 1) * x.high / n
+	}
+	for n := 4.0; n > 0; n-- {
 		sum = sum.plus(wide{1, 0}).times(x).over(wide{n, 0})
 	}
 	for range 6 {

@@ -51,8 +51,8 @@ func TestPowAtItsLimits(t *testing.T) {
 func TestPowersOfTheBaseAreExact(t *testing.T) {
 	for exponent := -307; exponent <= 308; exponent++ {
 		x, err := strconv.ParseFloat("1e"+strconv.Itoa(exponent), 64)
-		if e := float64(exponent); err != nil || power.Pow(10, e) != x || power.Log(x, 10) != e || power.Log(math.Ldexp(1, exponent), 2) != e {
-			t.Errorf("10 ** %d is %v, and its logarithm %v", exponent, power.Pow(10, e), power.Log(x, 10))
+		if e := float64(exponent); err != nil || power.Pow(10, e) != x || power.Log10(x) != e || power.Log2(math.Ldexp(1, exponent)) != e {
+			t.Errorf("10 ** %d is %v, and its logarithm %v", exponent, power.Pow(10, e), power.Log10(x))
 		}
 	}
 	if got := power.Ln(5e-324); got != -744.4400719213812 {

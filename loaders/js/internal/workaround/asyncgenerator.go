@@ -18,7 +18,7 @@ type asyncGenerators map[*ast.FunctionLiteral]bool
 const forAwait = `{
 	const @loop = @AsyncGenerators.loop(@1)
 	try {
-		LABEL while (@loop.step(yield ["await", @loop.next()])) { ASSIGNMENT; @3 }
+		LABEL while (@loop.step(yield ["await", @loop.next()])) { KEYWORD @2 = @loop.value; @3 }
 	} catch (@error) {
 		try { yield* @loop.close() } catch {}
 		throw @error
@@ -30,7 +30,7 @@ const forAwait = `{
 func (set asyncGenerators) rewrite(node any, path []any) any {
 	switch n := node.(type) {
 	case *ast.AwaitExpression, *ast.YieldExpression, *ast.ReturnStatement, *ast.ForOfStatement:
-		if f, ok := functionOf(path).(*ast.FunctionLiteral); ok && f.Async && f.Generator {
+		if f, ok := functionOf(append(path, node)).(*ast.FunctionLiteral); ok && f.Async && f.Generator {
 			return rewriteStep(node, path)
 		}
 	case *ast.FunctionLiteral:
@@ -76,20 +76,22 @@ func rewriteForAwait(loop *ast.ForOfStatement, parent any) ast.Node {
 		label = labelled.Label.Name.String() + ":"
 		labelled.Label.Name = prefix + labelled.Label.Name
 	}
-	var target ast.Node
-	assignment := "(@2 = @loop.value)"
-	switch into := loop.Into.(type) {
-	case *ast.ForIntoExpression:
-		target = into.Expression
+	keyword, target := targetOf(loop.Into)
+	return instantiate(strings.NewReplacer("LABEL", label, "KEYWORD", keyword).Replace(forAwait), loop.For, loop.Source, target, loop.Body)
+}
+
+// targetOf returns what a loop assigns to, and the keyword that declares it, if any.
+func targetOf(into ast.ForInto) (keyword string, target ast.Expression) {
+	switch into := into.(type) {
 	case *ast.ForIntoVar:
-		target, assignment = into.Binding.Target, "var @2 = @loop.value"
+		return "var", into.Binding.Target
 	case *ast.ForDeclaration:
-		target, assignment = into.Target, "let @2 = @loop.value"
 		if into.IsConst {
-			assignment = "const @2 = @loop.value"
+			return "const", into.Target
 		}
+		return "let", into.Target
 	}
-	return instantiate(strings.NewReplacer("LABEL", label, "ASSIGNMENT", assignment).Replace(forAwait), loop.For, loop.Source, target, loop.Body)
+	return "", into.(*ast.ForIntoExpression).Expression
 }
 
 // markExpression marks a function unless markMembers will. The property gives it the name that its place would have given it.

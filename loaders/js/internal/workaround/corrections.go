@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/token"
@@ -24,11 +25,11 @@ func correctionOf(node any, path []any) (*correction, error) {
 			return correctUpdate(n, path), nil
 		}
 		if _, isLiteral := n.Operand.(*ast.NumberLiteral); n.Operator == token.MINUS && !isLiteral {
-			return &correction{"(@v = -@1, @v++)", []ast.Node{n.Operand}, []string{"@v"}}, nil
+			return &correction{template: "(@v = -@1, @v++)", operands: []ast.Node{n.Operand}, temporaries: []string{"@v"}}, nil
 		}
 	case *ast.BinaryExpression:
 		if n.Operator == token.EXPONENT && !isExactPower(n) {
-			return &correction{template: "@Operators.power(@1, @2)", operands: []ast.Node{n.Left, n.Right}}, nil
+			return &correction{template: powerFunction(path) + "(@1, @2)", operands: []ast.Node{n.Left, n.Right}}, nil
 		}
 	case *ast.AssignExpression:
 		if n.Operator == token.EXPONENT {
@@ -96,24 +97,54 @@ func integerOf(e ast.Expression) (float64, bool) {
 	return 0, false
 }
 
+// powerFunction allows for a with statement whose object claims to have every variable, as a sandbox does.
+func powerFunction(path []any) string {
+	for _, node := range path {
+		if _, ok := node.(*ast.WithStatement); ok {
+			return `(typeof @Operators === "object" ? @Operators.power : (x, y) => x ** y)`
+		}
+	}
+	return "@Operators.power"
+}
+
 func correctUpdate(e *ast.UnaryExpression, path []any) *correction {
 	c, value := assignmentTo(e.Operand, path)
 	if c == nil {
 		return nil
 	}
-	operator := e.Operator.String()
-	c.template += fmt.Sprintf(`typeof (@old = %s) === "number" ? @old %c 1 : (@v = @old, @old = @v%s, @v++)`, value, operator[0], operator)
-	if e.Postfix {
+	write := strings.NewReplacer("VALUE", value, "±±", e.Operator.String(), "±", e.Operator.String()[:1]).Replace
+	needsOld := e.Postfix && isUsed(e, path)
+	if _, isVariable := e.Operand.(*ast.Identifier); isVariable {
+		if !needsOld {
+			return &correction{template: write(`VALUE = typeof VALUE !== "number" ? [VALUE±±, VALUE++][1] : VALUE ± 1`)}
+		}
+		c.alternative = write(`[VALUE±±, VALUE = VALUE++][0]`)
+	}
+	c.template += write(`typeof (@old = VALUE) !== "number" ? (@v = @old, @old = @v±±, @v++) : @old ± 1`)
+	if needsOld {
 		c.template += ", @old"
 	}
 	c.temporaries = append(c.temporaries, "@old", "@v")
 	return c
 }
 
+// isUsed reports whether anything may read the value of an expression.
+func isUsed(e ast.Expression, path []any) bool {
+	switch parent := path[len(path)-1].(type) {
+	case *ast.ExpressionStatement:
+		return functionOf(path) == nil // eval returns it
+	case *ast.ForStatement:
+		return parent.Update != e
+	case *ast.SequenceExpression:
+		return parent.Sequence[len(parent.Sequence)-1] == e && isUsed(parent, path[:len(path)-1])
+	}
+	return true
+}
+
 func correctPowerAssignment(e *ast.AssignExpression, path []any) *correction {
 	c, value := assignmentTo(e.Left, path)
 	if c != nil {
-		c.template += fmt.Sprintf("@Operators.power(%s, %s)", value, holeOf(len(c.operands)))
+		c.template += fmt.Sprintf("%s(%s, %s)", powerFunction(path), value, holeOf(len(c.operands)))
 		c.operands = append(c.operands, e.Right)
 	}
 	return c
@@ -133,6 +164,9 @@ func assignmentTo(target ast.Expression, path []any) (c *correction, value strin
 	keep := func(part ast.Expression, name string) (first, again string) {
 		if _, ok := part.(*ast.SuperExpression); ok {
 			return "super", "super"
+		}
+		if _, ok := part.(*ast.ThisExpression); ok {
+			return "this", "this"
 		}
 		name += strconv.Itoa(depth)
 		first = "(" + name + " = " + holeOf(len(c.operands)) + ")"
@@ -193,7 +227,7 @@ func leavesValues(link ast.Expression) bool {
 			_, isRepeated := callee.(*ast.CallExpression)
 			if slices.ContainsFunc(l.ArgumentList, isSpread) {
 				hasPushed = true
-			} else if isRepeated {
+			} else if isRepeated && !hasPushed {
 				hasPushed, link = true, callee
 			}
 		case *ast.DotExpression:
@@ -213,12 +247,19 @@ func isSpread(e ast.Expression) bool {
 	return ok
 }
 
-// suspends reports whether an expression has an await or a yield of the function around it.
-func suspends(e ast.Expression) (found bool) {
+func suspends(e ast.Expression) bool {
+	return contains(e, func(node any) bool {
+		_, isAwait := node.(*ast.AwaitExpression)
+		_, isYield := node.(*ast.YieldExpression)
+		return isAwait || isYield
+	})
+}
+
+// contains reports whether a node matches, in an expression but outside its functions.
+func contains(e ast.Expression, matches func(node any) bool) (found bool) {
 	syntaxtree.Inspect(e, func(node any) bool {
+		found = found || matches(node)
 		switch node.(type) {
-		case *ast.AwaitExpression, *ast.YieldExpression:
-			found = true
 		case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral:
 			return false
 		}

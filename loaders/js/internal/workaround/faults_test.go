@@ -19,6 +19,8 @@ type fault struct {
 	name, body, want string
 	// remains marks a fault without a workaround.
 	remains bool
+	// onlyScripts marks one whose workaround does not reach eval and Function.
+	onlyScripts bool
 }
 
 var gojaFaults = []fault{
@@ -38,8 +40,13 @@ var gojaFaults = []fault{
 	{name: "negation", want: "true", body: `const zero = Math.round(-0.2); return Object.is(0, -zero)`},
 	{name: "chain with spread", want: "1,,2", body: `const logger = null; return Array.of(1, logger?.info(...["a"]), 2)`},
 	{name: "chain of calls", want: "1,,2", body: `const f = null; return Array.of(1, f?.()(), 2)`},
-	{name: "new.target", want: "undefined", body: `function f() { return typeof new.target } return new (function () { this.type = f() })().type`},
-	{name: "async generator", want: "[object AsyncGenerator]", body: `return (async function* () {})()`},
+	{name: "chain of three calls", want: "15", body: `const base = 10; return base + (new Map().get("k")?.(1)?.(2) ?? 5)`},
+	{name: "rest", want: "total,price", onlyScripts: true, body: `const { ...copy } = { get total() { return this.price }, price: 2 }; return Object.keys(copy)`},
+	{name: "super in a field", want: "a,b", onlyScripts: true, body: `return (class extends class { static columns = ["a"] } { static columns = super.columns.concat("b") }).columns`},
+	{name: "frozen base", want: "1", onlyScripts: true, body: `class Base { constructor() { Object.freeze(this) } }
+		return new (class extends Base { #x = 1; x() { return this.#x } })().x()`},
+	{name: "new.target", onlyScripts: true, want: "undefined", body: `function f() { return typeof new.target } return new (function () { this.type = f() })().type`},
+	{name: "async generator", onlyScripts: true, want: "[object AsyncGenerator]", body: `return (async function* () {})()`},
 	{name: "sort", want: "2,4,1,3", body: `return [1, 2, 3, 4].sort((x, y) => -1 * (y % 2 - x % 2))`},
 	{name: "typed sort", want: "1,2,3", body: `return Int8Array.of(1, 2, 3).toSorted(() => -0)`},
 	{name: "power", want: "512,512,512", body: `let x = 64; return [x ** 1.5, Math.pow(x, 1.5), x **= 1.5]`},
@@ -116,7 +123,7 @@ func TestScriptsDoNotMeetTheFaults(t *testing.T) {
 
 func TestDynamicCodeDoesNotMeetTheFaults(t *testing.T) {
 	for _, f := range gojaFaults {
-		if !f.remains && f.name != "async generator" && f.name != "new.target" {
+		if !f.remains && !f.onlyScripts {
 			// The script's own text must not name what the code uses.
 			code := fmt.Sprintf("atob(%q)", base64.StdEncoding.EncodeToString([]byte(f.body)))
 			expectResult(t, "new Function("+code+")()", f.want)

@@ -25,12 +25,17 @@ type correction struct {
 	operands []ast.Node
 	// temporaries are the variables that the template needs, such as @v.
 	temporaries []string
+	// alternative is a slower template that needs no temporaries. It may be empty.
+	alternative string
 }
 
 // selfContained returns a correction that declares its own temporaries. It evaluates all operands first.
 func (c *correction) selfContained() *correction {
 	if len(c.temporaries) == 0 {
 		return c
+	}
+	if c.alternative != "" {
+		return &correction{template: c.alternative}
 	}
 	body := c.template
 	var parameters, arguments []string
@@ -102,7 +107,10 @@ func move(node reflect.Value, to file.Idx) {
 
 // prepend inserts a statement after directives such as "use strict".
 func prepend(list []ast.Statement, statement ast.Statement) []ast.Statement {
-	first := slices.IndexFunc(list, func(s ast.Statement) bool { return !isDirective(s) })
+	first := 0
+	for first < len(list) && isDirective(list[first]) {
+		first++
+	}
 	return slices.Insert(list, first, statement)
 }
 

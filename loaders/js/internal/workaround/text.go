@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/dop251/goja/ast"
@@ -29,7 +30,7 @@ func Code(before, code, after string) (string, error) {
 		if failure != nil {
 			err = failure
 		} else if c != nil {
-			t.replace(node.(ast.Node), c.selfContained())
+			t.replace(node.(ast.Node), path, c.selfContained())
 		}
 		return node
 	})
@@ -65,16 +66,25 @@ type edit struct {
 }
 
 // replace puts the pieces of the template in place of the text around the operands, which keep their own edits.
-func (t *text) replace(node ast.Node, c *correction) {
+func (t *text) replace(node ast.Node, path []any, c *correction) {
+	start, end := t.span(node)
 	rest, opening, closing := c.template, "", ""
 	if _, ok := node.(ast.Expression); ok {
-		// A parenthesis at the start of a line would continue the previous statement.
-		rest, opening, closing = " @Operators.same(("+rest+"))", "(", ")"
+		rest, opening, closing = "("+rest+")", "(", ")"
+		// A parenthesis must neither continue the previous line, nor be continued by the next.
+		if t.beginsStatement(start, path) {
+			rest = " 0, " + rest
+		}
+		if update, ok := node.(*ast.UnaryExpression); ok && update.Postfix {
+			next := len(t.outline) - len(bytes.TrimLeft(t.outline[end:], " \t\r\n\x00"))
+			if next < len(t.outline) && strings.Contains("([`", string(t.outline[next])) {
+				t.edits = append(t.edits, edit{next, next, ";", 0})
+			}
+		}
 	}
 	// Inner nodes come first. At one position they end before the outer ones do, and begin after them.
 	number := len(t.edits)
 	order := 1<<30 - number
-	start, end := t.span(node)
 	for i, operand := range c.operands {
 		var piece string
 		piece, rest, _ = strings.Cut(rest, holeOf(i))
@@ -83,6 +93,16 @@ func (t *text) replace(node ast.Node, c *correction) {
 		start, order, rest = to, number, closing+rest
 	}
 	t.edits = append(t.edits, edit{start, end, expand(rest), order})
+}
+
+func (t *text) beginsStatement(start int, path []any) bool {
+	for _, node := range slices.Backward(path) {
+		if statement, ok := node.(ast.Statement); ok {
+			_, isExpression := statement.(*ast.ExpressionStatement)
+			return isExpression && start <= t.offset(statement.Idx0())
+		}
+	}
+	return false
 }
 
 // span returns the offsets of a node's text. The tree has no parentheses, so goja's own span of (a + b) * c lacks the first one.
@@ -100,12 +120,15 @@ func (t *text) span(node ast.Node) (start, end int) {
 			if p.Tag != nil {
 				start = min(start, t.offset(p.Tag.Idx0()))
 			}
-		case *ast.FunctionLiteral, *ast.BlockStatement:
+		case *ast.FunctionLiteral, *ast.BlockStatement, *ast.ArrayLiteral, *ast.ObjectLiteral:
 			return false
 		}
 		return true
 	})
 	outline := t.makeOutline()
+	for isInName(outline, end-1) && isInName(outline, end) { // it has escapes
+		end++
+	}
 	depth, lowest := 0, 0
 	for _, char := range outline[start:end] {
 		switch char {
@@ -123,6 +146,10 @@ func (t *text) span(node ast.Node) (start, end int) {
 		end += bytes.IndexByte(outline[end:], ')') + 1
 	}
 	return start, end
+}
+
+func isInName(code []byte, at int) bool {
+	return at < len(code) && (code[at] == '\\' || unicode.IsLetter(rune(code[at])) && code[at] < utf8.RuneSelf || unicode.IsDigit(rune(code[at])))
 }
 
 func (t *text) offset(at file.Idx) int { return int(at) - t.tree.File.Base() }

@@ -29,14 +29,18 @@ func Tree(tree *ast.Program) error {
 	fixNewTarget(tree)
 	var err error
 	declared := map[declaration]bool{}
-	generators := asyncGenerators{}
+	generators, patterns := asyncGenerators{}, new(rests)
 	syntaxtree.Rewrite(tree.Body, func(node any, path []any) any {
 		c, failure := correctionOf(node, path)
 		if failure != nil {
 			err = failure
 		}
+		if field, ok := node.(*ast.FieldDefinition); ok && usesSuper(field.Initializer) {
+			// goja checks the use of super in the scope around the class, unless it is in a function.
+			field.Initializer = instantiate("(() => @1)()", field.Idx, field.Initializer).(ast.Expression)
+		}
 		if c == nil {
-			return generators.rewrite(node, path)
+			return generators.rewrite(patterns.rewrite(node, path), path)
 		}
 		if variables := variablesOf(functionOf(path)); variables == nil {
 			c = c.selfContained()
@@ -44,7 +48,7 @@ func Tree(tree *ast.Program) error {
 			for _, name := range c.temporaries {
 				if d := (declaration{variables, name}); !declared[d] {
 					declared[d] = true
-					*variables = append(*variables, &ast.VariableDeclaration{List: []*ast.Binding{{Target: identifier(name)}}})
+					declare(variables, &ast.Binding{Target: identifier(name)})
 				}
 			}
 		}
@@ -87,4 +91,15 @@ func variablesOf(function any) *[]*ast.VariableDeclaration {
 		return &f.DeclarationList
 	}
 	return nil
+}
+
+func declare(variables *[]*ast.VariableDeclaration, binding *ast.Binding) {
+	*variables = append(*variables, &ast.VariableDeclaration{List: []*ast.Binding{binding}})
+}
+
+func usesSuper(e ast.Expression) bool {
+	return contains(e, func(node any) bool {
+		_, ok := node.(*ast.SuperExpression)
+		return ok
+	})
 }

@@ -16,6 +16,7 @@ const { define } = require("./define.cjs");
 
 const { create, defineProperty, getOwnPropertyDescriptor, getPrototypeOf, setPrototypeOf } = Object;
 const generatorFunctionPrototype = getPrototypeOf(function* () { yield; });
+const { toString } = generatorFunctionPrototype;
 const { next, throw: raise, return: finish } = generatorFunctionPrototype.prototype;
 const resume = { next, throw: raise, return: finish };
 
@@ -88,7 +89,7 @@ function mark(...owners) {
   for (const owner of owners) {
     for (const key of Reflect.ownKeys(owner)) {
       const f = getOwnPropertyDescriptor(owner, key)?.value;
-      if (typeof f === "function" && getPrototypeOf(f) === generatorFunctionPrototype && serve.toString.call(f).startsWith("async")) {
+      if (typeof f === "function" && getPrototypeOf(f) === generatorFunctionPrototype && toString.call(f).startsWith("async")) {
         setPrototypeOf(defineProperty(f, "prototype", { value: create(generatorPrototype) }), functionPrototype);
       }
     }

@@ -1,4 +1,4 @@
-// The functions that package workaround calls in place of operators.
+// The functions that package workaround calls in place of operators, and for patterns with a rest.
 
 /** @type {{pow(x: number, y: number): number}} */
 const { pow } = require("native");
@@ -9,4 +9,10 @@ function power(base, exponent) {
   return typeof x === "number" && typeof y === "number" ? pow(x, y) : x ** y;
 }
 
-module.exports = { __cocacheOperators: { power, same: (/** @type {unknown} */ value) => value } };
+/** @type {ProxyHandler<Record<PropertyKey, unknown>>} */
+const ownReceiver = { get: (target, key) => target[key] };
+
+/** Returns a view of an object that passes the object itself to its getters. @param {unknown} value */
+const source = (value) => (value === undefined || value === null ? value : new Proxy(Object(value), ownReceiver));
+
+module.exports = { __cocacheOperators: { power, source } };
