@@ -55,7 +55,7 @@ var (
 		"`<${«expression»}>`", "[«expression», ...list, «expression»]", "sum(«expression», ...list)", "«chain»", "«chain»", "«chain»",
 		"{ ...object.inner, [note('key')]: «expression», ...«expression» }.key", "{ x: 1, ...{ get y() { return «target» } }, z: 2 }.z",
 		"{ p: «target», ...c } = { p: «expression», r: 1 }", "[«target» = «expression», ...b] = [«expression», 1]",
-		"rests(«source»)", "{ inner: { logged: «target», ...c }, q: a = «expression» } = { inner: «source» }",
+		"rests(«source»)", "rests(nothing)", "{ inner: { logged: «target», ...c }, q: a = «expression» } = { inner: «source» }",
 		"limit({ page: «expression», sort: 1 })", "#field in Object(«expression»)", "delete object.inner?.missing", "delete nothing?.p.q",
 	}
 	chainStarts = []string{"nothing", "object", "object.inner", "object.missing", "note(nothing)", "this", "(await object)", "(await nothing)", "sum", "super.method", "object.curry()"}
@@ -106,7 +106,7 @@ func (g *generator) fillExpression(pattern string, depth int, canAwait bool) str
 			if g.isDynamic { // there, a pattern with a rest gives getters another this
 				return "({ logged: 2, p: 3, q: 4 })"
 			}
-			return g.pick("object", "object", "new Map([[1, 2]])", "new Proxy(object, {})", "'ab'", "nothing")
+			return g.pick("object", "object", "new Map([[1, 2]])", "new Proxy(object, {})", "'ab'")
 		case "assign":
 			return g.pick("=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "&&=", "||=", "??=")
 		case "operator":
