@@ -10,8 +10,8 @@ import (
 type Versioned[V any] struct {
 	Value V
 	// Version orders the values of one key, and starts at 1. It comes from the source, such
-	// as a row's version or an event's sequence number. A read returns 0 only for a value
-	// that a loader of cocache-run has returned without a version.
+	// as a row's version or an event's sequence number. A read returns 0 for a value that
+	// was written without a version, such as by a loader of cocache-run.
 	Version uint64
 }
 

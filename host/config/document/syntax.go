@@ -14,6 +14,7 @@ import (
 
 const (
 	invalidYAML    = "invalid YAML: " // starts the messages that name no remedy
+	afterBracket   = " after the bracket in line "
 	quotes         = "a string that starts with this character must be quoted"
 	noTags         = "YAML tags are not supported; quote a string that starts with !"
 	noTabs         = "a tab is not allowed here; indent with spaces"
@@ -54,6 +55,9 @@ var remedies = []struct {
 // unquotedTemplate matches a plain value with a {parameter}, in a flow mapping or a flow list.
 var unquotedTemplate = lazy.Regexp(`(?:[{,]\s*(?:path|key|tag|tags|invalidates|prefix):\s+|(?:tags|invalidates):\s+\[(?:[^]]*,)?\s*)[^\s"'{},$[]+\{[\w.$-]+\}`)
 
+// joinedField matches a line such as ttl:5m.
+var joinedField = lazy.Regexp(`^\s*[\w-]+:\S`)
+
 func (c converter) syntaxError(err error) {
 	e, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
@@ -78,7 +82,7 @@ func (c converter) reword(e *yaml.LoadError) (yaml.Mark, string) {
 		if last := len(c.file.lines); e.Mark.Line > last || e.Mark.Line == last && c.file.lines[last-1] == "" {
 			return e.ContextMark, "this bracket is not closed"
 		}
-		return e.Mark, fmt.Sprintf("%s%s after the bracket in line %d", invalidYAML, e.Message, e.ContextMark.Line)
+		return e.Mark, fmt.Sprint(invalidYAML, e.Message, afterBracket, e.ContextMark.Line)
 	}
 	return e.Mark, invalidYAML + e.Message
 }
@@ -92,7 +96,7 @@ func (c converter) likelyCause(at Position, message string) (Position, string) {
 	}
 	if message == strayColon && at.Line > 1 { // YAML reads a line without a colon and a space as the start of a longer text
 		before := Position{c.file, at.Line - 1, 1}
-		if isSlashComment(c.file.lines[at.Line-2]) || lookalikeHint(before) != "" {
+		if text := c.file.lines[at.Line-2]; isSlashComment(text) || joinedField().MatchString(text) || lookalikeHint(before) != "" {
 			at, message = before, noField
 		}
 	}
@@ -109,7 +113,7 @@ func (c converter) likelyCause(at Position, message string) (Position, string) {
 		return at, `a string that contains braces must be quoted inside { } or [ ], as in "…{id}"`
 	case strings.HasPrefix(message, invalidYAML) && strings.Contains(line, "${"):
 		return at, message + " (${…} inside { } or [ ] must be quoted)"
-	case inFlow && strings.HasPrefix(rest, ":"):
+	case inFlow && strings.HasPrefix(rest, ":") && !strings.Contains(message, afterBracket): // else the bracket may not be closed
 		return at, "unexpected colon; add the missing comma, or quote the string"
 	case inFlow && strings.HasSuffix(line[:len(line)-len(rest)], ":"):
 		return at, noSpace

@@ -90,6 +90,8 @@ func TestSyntaxErrors(t *testing.T) {
 		"k: [${A}]":                            "2:6: invalid YAML: did not find expected ',' or ']' (${…} inside",
 		"k: [a\n":                              "2:4: this bracket is not closed",
 		"k: [a,\n  b}\n":                       "3:4: invalid YAML: did not find expected ',' or ']' after the bracket in line 2",
+		"k:\n  a: { b: c\n  d: {}":             "4:4: invalid YAML: did not find expected ',' or '}' after the bracket in line 3",
+		"k:\n  password:hunter2\n  l: v":       "3:1: " + noField,
 		"k:\n\tl: v":                           "3:1: a tab",
 		"k:\n  - a\n  b: c":                    "4:3: inconsistent indentation",
 		"&a k: v":                              "2:1: a key must be a plain string",
