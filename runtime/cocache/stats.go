@@ -17,7 +17,7 @@ type Stats struct {
 	Misses     uint64 // reads of a cache that a load answered, or that found neither an entry nor a loader
 	ReadErrors uint64 // reads for which Redis or the load failed, or whose context ended
 
-	DegradedReads uint64 // reads that had to bypass Redis, usually because it was unavailable
+	DegradedReads uint64 // reads that loaded without Redis, because it failed, its entry was unreadable, or another process held the lease too long
 
 	Loads      uint64 // keys that were passed to the loader, including refreshes, once their load has ended
 	LoadErrors uint64 // those of Loads that failed or timed out; ErrNotFound is no failure

@@ -7,11 +7,17 @@ import (
 	"github.com/hbollon/go-edlib"
 )
 
+// maxMisspelt bounds the cost of a comparison, which is quadratic. A tenant can choose both words.
+const maxMisspelt = 64
+
 // Closest is the word that a misspelt one was meant to be; "" when none is
 // near.
 func Closest(wrong string, words []string) string {
 	wrong = strings.ToLower(strings.ReplaceAll(wrong, "_", "-"))
 	allowed, length := 2, utf8.RuneCountInString(wrong)
+	if length > maxMisspelt {
+		return ""
+	}
 	if length < 5 {
 		allowed = 1
 	}

@@ -171,6 +171,15 @@ func TestClosest(t *testing.T) {
 	}
 }
 
+func TestClosestDoesNotCompareLongWords(t *testing.T) {
+	for length, want := range map[int]bool{maxMisspelt: true, maxMisspelt + 1: false} {
+		word := strings.Repeat("x", length)
+		if found := Closest(word, []string{word + "y"}) != ""; found != want {
+			t.Errorf("a word of %d characters gets a suggestion: %t", length, found)
+		}
+	}
+}
+
 // TestExcerptCannotSteer: a file's control characters do not reach a terminal.
 func TestExcerptCannotSteer(t *testing.T) {
 	text := "\"a\\e[31m\": { x: 1, x: 2 }\nb: !c d # \u202e\u009b\n"

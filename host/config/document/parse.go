@@ -158,10 +158,10 @@ func keyFault(mapping, key, value *yaml.Node) string {
 		return "a key must be a plain string"
 	case isEmpty(key):
 		return "a key is missing before the colon"
-	case mapping.Style&yaml.FlowStyle == 0 || key.Style != 0 || !isEmpty(value):
+	case mapping.Style&yaml.FlowStyle == 0 || key.Style != 0:
 	case strings.Contains(key.Value, ":"): // YAML reads {password:hunter2} as one key, which a path would show
 		return noSpace
-	case key.Line == mapping.Line && key.Column == mapping.Column: // and [user:] as [{user: null}]
+	case isEmpty(value) && key.Line == mapping.Line && key.Column == mapping.Column: // and [user:] as [{user: null}]
 		return finalColon
 	}
 	return ""

@@ -20,6 +20,7 @@ const (
 	noTabs         = "a tab is not allowed here; indent with spaces"
 	noField        = "expected name: value, with a space after the colon"
 	strayColon     = "unexpected colon; check the indentation of this line and the colon of the one before, or quote the string"
+	unindented     = "indent the lines inside { } with spaces, further than the key that they belong to"
 	noSpace        = "add a space after the colon, or quote the string"
 	finalColon     = "a string that ends with a colon must be quoted inside { } or [ ]"
 	misaligned     = "inconsistent indentation, or text after the end of a value; align the line with its siblings, or quote the whole string"
@@ -105,6 +106,8 @@ func (c converter) likelyCause(at Position, message string) (Position, string) {
 	rest := string(characters[min(at.Column-1, len(characters)):])
 	inFlow := strings.Contains(message, "expected ','")
 	switch {
+	case message == strayColon && at.Line > 1 && strings.HasSuffix(strings.TrimSpace(c.file.lines[at.Line-2]), "{"):
+		return at, unindented
 	case strings.HasPrefix(rest, "\t"):
 		return at, noTabs
 	case isSlashComment(line):

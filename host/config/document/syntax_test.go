@@ -84,6 +84,8 @@ func TestSyntaxErrors(t *testing.T) {
 		"k:\n  password:\u00a0hunter2\n  l: v": "3:1: " + noField + " (this line contains a non-breaking",
 		"k:\n  // c\n  l: v":                   "3:1: a comment starts with #",
 		"// c\nk: v":                           "2:1: a comment starts with #",
+		"k: {password:hunter2 l: v}":           "2:5: k: add a space",
+		"k:\n      l: {\n\t\"a\": 1\n}":        "4:5: " + unindented,
 		"k: {a:{b: c}}":                        "2:7: add a space",
 		"k: [a:, b]":                           "2:5: k[0]: " + finalColon,
 		"k: {a: b:}":                           "2:9: unexpected colon",

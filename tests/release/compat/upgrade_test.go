@@ -3,6 +3,7 @@ package compat_test
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -62,6 +63,7 @@ func (u *upgrade) run(binary string, home, early, late servicetest.Group) {
 	for _, pair := range [][2]instance{{u.of(early[0]), u.of(early[1])}, {u.of(early[1]), u.of(early[0])}} {
 		u.checkLeases(pair[0], pair[1])
 		u.checkInvalidations(pair[0], pair[1])
+		u.checkURLs(pair[0], pair[1])
 	}
 	u.checkTenants(u.of(home[0]), u.of(home[1]))
 
@@ -163,6 +165,20 @@ func (u *upgrade) checkInvalidations(writer, reader instance) {
 	reader.expect(get(cache, `"two"`))
 	writer.admin("POST /admin/v1/namespaces/cache/invalidate-all")
 	reader.await(u.loaded(k))
+}
+
+// checkURLs checks that both builds give a URL the same key, also if the invalidation spells it differently.
+func (u *upgrade) checkURLs(writer, reader instance) {
+	for _, namespace := range []string{"pages", "handler"} {
+		k := u.newName()
+		visit := func() exchange { return get("/"+k+"~", u.origin.value(k+"~")).with("Host: " + namespace + ".test") }
+		cached := visit()
+		reader.expect(cached)
+		u.origin.revision.Add(1)
+		reader.expect(cached)
+		writer.expect(cached, write("DELETE "+namespace+"/keys/"+url.PathEscape("/"+k+"%7e"), "", ""))
+		reader.await(visit())
+	}
 }
 
 // checkRegions checks that one build follows the other's log. A record that it cannot read would sweep the namespace.

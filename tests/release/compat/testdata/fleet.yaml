@@ -36,3 +36,10 @@ namespaces:
     loader:
       js: { inline: 'export const load = async (key, ctx) => [await ctx.get("cache", key), await ctx.get("store", key)]' }
       allow: { namespaces: [cache, store] }
+  pages: { loader: { http: { origin: "${ORIGIN}", default-ttl: 1h } } }
+  handler:
+    loader:
+      js: { inline: 'export default { fetch: (request, env) => fetch(env.origin + new URL(request.url).pathname) }' }
+routes:
+  - { host: pages.test, path: "/{path...}", namespace: pages }
+  - { host: handler.test, path: "/{path...}", namespace: handler }
