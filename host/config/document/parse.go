@@ -159,6 +159,7 @@ func keyFault(mapping, key, value *yaml.Node) string {
 	case isEmpty(key):
 		return "a key is missing before the colon"
 	case mapping.Style&yaml.FlowStyle == 0 || key.Style != 0:
+	case strings.Contains(key.Value, "://") && !isEmpty(value):
 	case strings.Contains(key.Value, ":"): // YAML reads {password:hunter2} as one key, which a path would show
 		return noSpace
 	case isEmpty(value) && key.Line == mapping.Line && key.Column == mapping.Column: // and [user:] as [{user: null}]

@@ -47,6 +47,7 @@ func TestTextsThatParsersDisagreeOn(t *testing.T) {
 		"k: |\r\n  a\r\n\r\n  b\rl: |+\n  c\n\n": `{k: "a\n\nb\n", l: "c\n\n"}`,
 		"k: [http://a:80, /a?b=c#d, :80]":        `{k: ["http://a:80", "/a?b=c#d", ":80"]}`,
 		"k: {a: http://a:80, b: [c:d], e}":       `{k: {a: "http://a:80", b: ["c:d"], e: null}}`,
+		"k: {http://a:80/x: y}":                  `{k: {http://a:80/x: "y"}}`,
 		"k: ${A:-b}\nl: ['${A}']":                `{k: "${A:-b}", l: ["${A}"]}`,
 		"k: [\n  a,\n]\nl: {\n  m: n\n}":         `{k: ["a"], l: {m: "n"}}`,
 		"k:\ta\t# c\n\t\nl: \"\t\"":              `{k: "a", l: "\t"}`,

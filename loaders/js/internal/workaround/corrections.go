@@ -25,7 +25,7 @@ func correctionOf(node any, path []any) (*correction, error) {
 			return correctUpdate(n, path), nil
 		}
 		if _, isLiteral := n.Operand.(*ast.NumberLiteral); n.Operator == token.MINUS && !isLiteral {
-			return &correction{template: "(@v = -@1, @v++)", operands: []ast.Node{n.Operand}, temporaries: []string{"@v"}}, nil
+			return correctNegation(n), nil
 		}
 	case *ast.BinaryExpression:
 		if n.Operator == token.EXPONENT && !isExactPower(n) {
@@ -82,11 +82,11 @@ func mayBeConstant(e ast.Expression) bool {
 	return false
 }
 
-// isExactPower reports whether goja folds a power of literals, such as 2 ** 32, to the right constant.
+// isExactPower reports whether goja gets a power right: a square, or most powers of literals, such as 2 ** 32.
 func isExactPower(e *ast.BinaryExpression) bool {
 	x, isBaseWhole := integerOf(e.Left)
 	y, isExponentWhole := integerOf(e.Right)
-	return isBaseWhole && isExponentWhole && power.Pow(x, y) == math.Pow(x, y)
+	return isExponentWhole && (y == 2 || isBaseWhole && power.Pow(x, y) == math.Pow(x, y))
 }
 
 func integerOf(e ast.Expression) (float64, bool) {
@@ -105,6 +105,14 @@ func powerFunction(path []any) string {
 		}
 	}
 	return "@Operators.power"
+}
+
+func correctNegation(e *ast.UnaryExpression) *correction {
+	c := &correction{template: "(@v = -@1, @v++)", operands: []ast.Node{e.Operand}, temporaries: []string{"@v"}}
+	if variable, ok := e.Operand.(*ast.Identifier); ok {
+		c.alternative = strings.ReplaceAll(`typeof X === "number" ? X * -1 : ((@v) => @v++)(-X)`, "X", variable.Name.String())
+	}
+	return c
 }
 
 func correctUpdate(e *ast.UnaryExpression, path []any) *correction {

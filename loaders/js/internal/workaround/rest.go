@@ -1,10 +1,12 @@
 package workaround
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
 	"github.com/dop251/goja/ast"
+	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/token"
 )
 
@@ -26,16 +28,16 @@ type step struct {
 func (r *rests) rewrite(node any, path []any) any {
 	switch n := node.(type) {
 	case *ast.Binding:
-		if _, isParameter := path[len(path)-1].(*ast.ParameterList); !isParameter && n.Initializer != nil && hasRest(n.Target) {
+		if _, isParameter := path[len(path)-1].(*ast.ParameterList); !isParameter && n.Initializer != nil && needsSplit(n.Target) {
 			n.Target, _ = r.split(n.Target)
 			n.Initializer = arrayOf(n.Initializer)
 		}
 	case *ast.AssignExpression:
-		if hasRest(n.Left) && !isDefault(n, path) {
+		if needsSplit(n.Left) && !isDefault(n, path) {
 			return r.rewriteAssignment(n, path)
 		}
 	case *ast.CatchStatement:
-		if hasRest(n.Parameter) {
+		if needsSplit(n.Parameter) {
 			target, _ := r.split(n.Parameter)
 			n.Parameter = identifier("@caught")
 			n.Body = instantiate("{ let @1 = [@caught]; @2 }", n.Catch, target, n.Body).(*ast.BlockStatement)
@@ -60,8 +62,12 @@ func (r *rests) rewrite(node any, path []any) any {
 
 func (r *rests) rewriteAssignment(n *ast.AssignExpression, path []any) ast.Node {
 	target, variables := r.split(n.Left)
-	for functionOf(path) == nil { // in a parameter or a field
-		path = path[:len(path)-1]
+	for functionOf(path) == nil { // a parameter or a field sees only the variables around its function or class
+		last := len(path) - 1
+		if _, ok := path[last].(*ast.ParameterList); ok {
+			last--
+		}
+		path = path[:last]
 	}
 	for _, name := range variables {
 		declare(variablesOf(functionOf(path)), &ast.Binding{Target: identifier(name)})
@@ -71,7 +77,7 @@ func (r *rests) rewriteAssignment(n *ast.AssignExpression, path []any) ast.Node 
 
 func (r *rests) rewriteLoop(loop *ast.ForOfStatement, path []any) {
 	keyword, target := targetOf(loop.Into)
-	if !hasRest(target) {
+	if !needsSplit(target) {
 		return
 	}
 	var first ast.Node
@@ -89,19 +95,19 @@ func (r *rests) rewriteLoop(loop *ast.ForOfStatement, path []any) {
 	loop.Body = instantiate("{ @1; @2 }", loop.For, first, loop.Body).(ast.Statement)
 }
 
-// moveParameters returns the declaration that binds the first parameter with a rest and all later ones, or nil.
+// moveParameters binds the first parameter with a rest, and all later ones, through the defaults of a new rest parameter.
+// If the function has one already, it returns a declaration that binds them at the start of the body. Otherwise it returns nil.
 func (r *rests) moveParameters(parameters *ast.ParameterList, variables *[]*ast.VariableDeclaration) ast.Statement {
-	first := slices.IndexFunc(parameters.List, func(b *ast.Binding) bool { return hasRest(b.Target) })
-	if first < 0 && !hasRest(parameters.Rest) {
+	first := slices.IndexFunc(parameters.List, func(b *ast.Binding) bool { return needsSplit(b.Target) })
+	if first < 0 && !needsSplit(parameters.Rest) {
 		return nil
 	}
-	statement := &ast.VariableStatement{Var: parameters.Opening}
+	var bindings []*ast.Binding
 	move := func(target ast.Expression) *ast.Identifier {
 		parameter := identifier(r.newVariable())
 		binding := &ast.Binding{Initializer: arrayOf(parameter)}
 		binding.Target, _ = r.split(target)
-		statement.List = append(statement.List, binding)
-		declare(variables, binding)
+		bindings = append(bindings, binding)
 		return parameter
 	}
 	for i, p := range parameters.List {
@@ -116,8 +122,16 @@ func (r *rests) moveParameters(parameters *ast.ParameterList, variables *[]*ast.
 	}
 	if parameters.Rest != nil {
 		parameters.Rest = move(parameters.Rest)
+		*variables = append(*variables, &ast.VariableDeclaration{List: bindings})
+		return &ast.VariableStatement{Var: parameters.Opening, List: bindings}
 	}
-	return statement
+	pattern := &ast.ObjectPattern{LeftBrace: parameters.Opening}
+	for _, b := range bindings {
+		missing := &ast.StringLiteral{Idx: parameters.Opening, Value: prefix}
+		pattern.Properties = append(pattern.Properties, property(missing, withDefault(b.Target, b.Initializer)))
+	}
+	parameters.Rest = pattern
+	return nil
 }
 
 // split returns a pattern that binds the same as target if it gets the value in an array, and the variables that it adds.
@@ -130,14 +144,13 @@ func (r *rests) split(target ast.Expression) (pattern *ast.ObjectPattern, variab
 	}
 	pattern = &ast.ObjectPattern{LeftBrace: at, RightBrace: at}
 	for i, part := range parts {
-		key := &ast.NumberLiteral{Idx: at, Value: int64(i)}
-		pattern.Properties = append(pattern.Properties, &ast.PropertyKeyed{Key: key, Kind: ast.PropertyKindValue, Value: part})
+		pattern.Properties = append(pattern.Properties, property(&ast.NumberLiteral{Idx: at, Value: int64(i)}, part))
 	}
 	return pattern, variables
 }
 
-// extract replaces each pattern with a rest by a variable, and adds a step for it. A later default may read
-// what such a step binds, so it becomes a step too.
+// extract replaces each pattern with a rest by a variable, and adds a step for it. Later defaults and targets
+// must come after that step, so they become steps too.
 func (r *rests) extract(part ast.Expression, steps *[]step) ast.Expression {
 	postpone := func(target ast.Expression, template string) ast.Expression {
 		name := r.newVariable()
@@ -163,10 +176,14 @@ func (r *rests) extract(part ast.Expression, steps *[]step) ast.Expression {
 			own = new([]step) // its defaults run within its step, so they need no other
 			defer func() { *steps = append(*steps, *own...) }()
 		}
-		for i, property := range p.Properties {
-			keyed := keyedOf(property)
+		for i := range p.Properties {
+			keyed := keyedOf(p.Properties[i])
 			keyed.Value = r.extract(keyed.Value, own)
 			p.Properties[i] = keyed
+		}
+	default:
+		if part != nil && len(*steps) > 0 {
+			part = postpone(part, "@1")
 		}
 	}
 	return part
@@ -175,6 +192,18 @@ func (r *rests) extract(part ast.Expression, steps *[]step) ast.Expression {
 func (r *rests) newVariable() string {
 	r.count++
 	return "@part" + strconv.Itoa(r.count)
+}
+
+// needsSplit leaves out a target with a computed key after a nested rest. The key may read what that binds, and cannot be postponed.
+func needsSplit(target ast.Expression) bool {
+	afterRest := file.Idx(math.MaxInt)
+	return hasRest(target) && !contains(target, func(node any) bool {
+		if pattern, ok := node.(*ast.ObjectPattern); ok && pattern.Rest != nil {
+			afterRest = min(afterRest, pattern.RightBrace)
+		}
+		keyed, ok := node.(*ast.PropertyKeyed)
+		return ok && keyed.Computed && keyed.Idx0() > afterRest
+	})
 }
 
 // hasRest reports whether a target, which may be nil, has an object pattern with a rest.
@@ -205,16 +234,20 @@ func isDefault(n *ast.AssignExpression, path []any) bool {
 }
 
 // keyedOf writes the shorthand { a = 1 } as { a: a = 1 }.
-func keyedOf(property ast.Property) *ast.PropertyKeyed {
-	short, ok := property.(*ast.PropertyShort)
+func keyedOf(p ast.Property) *ast.PropertyKeyed {
+	short, ok := p.(*ast.PropertyShort)
 	if !ok {
-		return property.(*ast.PropertyKeyed)
+		return p.(*ast.PropertyKeyed)
 	}
-	keyed := &ast.PropertyKeyed{Key: &ast.StringLiteral{Idx: short.Name.Idx, Value: short.Name.Name}, Kind: ast.PropertyKindValue, Value: &short.Name}
+	keyed := property(&ast.StringLiteral{Idx: short.Name.Idx, Value: short.Name.Name}, &short.Name)
 	if short.Initializer != nil {
 		keyed.Value = withDefault(&short.Name, short.Initializer)
 	}
 	return keyed
+}
+
+func property(key, value ast.Expression) *ast.PropertyKeyed {
+	return &ast.PropertyKeyed{Key: key, Kind: ast.PropertyKindValue, Value: value}
 }
 
 func withDefault(target, value ast.Expression) ast.Expression {

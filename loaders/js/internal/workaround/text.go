@@ -76,7 +76,7 @@ func (t *text) replace(node ast.Node, path []any, c *correction) {
 			rest = " 0, " + rest
 		}
 		if update, ok := node.(*ast.UnaryExpression); ok && update.Postfix {
-			next := len(t.outline) - len(bytes.TrimLeft(t.outline[end:], " \t\r\n\x00"))
+			next := len(t.outline) - len(bytes.TrimLeftFunc(t.outline[end:], func(r rune) bool { return r == 0 || unicode.IsSpace(r) }))
 			if next < len(t.outline) && strings.Contains("([`", string(t.outline[next])) {
 				t.edits = append(t.edits, edit{next, next, ";", 0})
 			}
