@@ -183,7 +183,7 @@ func TestIncidents(t *testing.T) {
 		s.repeat(100, func(in *servicetest.Process, dice *rand.Rand, _ int) {
 			try(in.Proxy, fmt.Sprint("GET /large/", dice.IntN(300)), "")
 		})
-		s.await(t, "large", "evictions", "that Redis has evicted", "of 8 MiB", "maxmemory")
+		s.await(t, "large", "evictions", "that Redis has evicted", "of 8.0 MiB", "maxmemory")
 	})
 	t.Run("tenant that fills Redis", func(t *testing.T) {
 		t.Parallel()
