@@ -52,7 +52,7 @@ func BenchmarkHit(b *testing.B) {
 	server := embedded.New()
 	b.Cleanup(server.Close)
 	c := openCache(b, &redistest.Server{Addr: "embedded"}, neverLoads, inside(server))
-	items := makeItems(2, small)
+	items := makeItems(1, small) // two keys would share a slot in one run of 64, which adds a probe
 	c.fill(b, items)
 	for i := 0; b.Loop(); i++ {
 		it := &items[i%len(items)]

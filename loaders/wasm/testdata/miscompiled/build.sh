@@ -6,4 +6,4 @@ tools=$(mktemp -d)
 trap 'rm -rf "$tools"' EXIT
 npm install --silent --prefix "$tools" assemblyscript@0.28.20
 "$tools/node_modules/.bin/asc" mask.ts -o mask.wasm
-sha256sum mask.ts >sources.sha256
+sha256sum mask.ts wasi_snapshot_preview1.ts >sources.sha256

@@ -1,3 +1,5 @@
+import { fd_write } from "./wasi_snapshot_preview1"
+
 // Compares zero with an and, which only a build without optimization keeps in this form.
 export function run(flags: i32): i32 {
   if (0 < (flags & 2)) return 1
@@ -5,9 +7,6 @@ export function run(flags: i32): i32 {
 }
 
 // As a command, it answers "1" if run(2) is 1.
-@external("wasi_snapshot_preview1", "fd_write")
-declare function fd_write(fd: i32, vectors: usize, count: i32, written: usize): i32
-
 export function _start(): void {
   const buffer = memory.data(16, 4)
   store<u32>(buffer, buffer + 8)
