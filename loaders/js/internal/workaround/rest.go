@@ -8,6 +8,8 @@ import (
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/token"
+
+	"github.com/cocache/cocache/loaders/js/internal/syntaxtree"
 )
 
 // rests corrects object patterns with a rest. goja notes which properties such a pattern reads by wrapping its source, and
@@ -196,14 +198,24 @@ func (r *rests) newVariable() string {
 
 // needsSplit leaves out a target with a computed key after a nested rest. The key may read what that binds, and cannot be postponed.
 func needsSplit(target ast.Expression) bool {
-	afterRest := file.Idx(math.MaxInt)
-	return hasRest(target) && !contains(target, func(node any) bool {
-		if pattern, ok := node.(*ast.ObjectPattern); ok && pattern.Rest != nil {
-			afterRest = min(afterRest, pattern.RightBrace)
+	if !hasRest(target) {
+		return false
+	}
+	afterRest, lastComputed := file.Idx(math.MaxInt), file.Idx(0)
+	syntaxtree.Inspect(target, func(node any) bool {
+		if pattern, ok := node.(*ast.ObjectPattern); ok {
+			if pattern.Rest != nil {
+				afterRest = min(afterRest, pattern.RightBrace)
+			}
+			for _, p := range pattern.Properties {
+				if keyedOf(p).Computed {
+					lastComputed = max(lastComputed, p.Idx0())
+				}
+			}
 		}
-		keyed, ok := node.(*ast.PropertyKeyed)
-		return ok && keyed.Computed && keyed.Idx0() > afterRest
+		return true
 	})
+	return lastComputed < afterRest
 }
 
 // hasRest reports whether a target, which may be nil, has an object pattern with a rest.
