@@ -70,7 +70,8 @@ func (t *text) replace(node ast.Node, path []any, c *correction) {
 	start, end := t.span(node)
 	rest, opening, closing := c.template, "", ""
 	if _, ok := node.(ast.Expression); ok {
-		rest, opening, closing = "("+rest+")", "(", ")"
+		rest = "(" + rest + ")"
+		opening, closing = "(", ")"
 		// A parenthesis must neither continue the previous line, nor be continued by the next.
 		if t.beginsStatement(start, path) {
 			rest = " 0, " + rest
@@ -90,7 +91,8 @@ func (t *text) replace(node ast.Node, path []any, c *correction) {
 		piece, rest, _ = strings.Cut(rest, holeOf(i))
 		from, to := t.span(operand)
 		t.edits = append(t.edits, edit{start, from, expand(piece) + opening, order})
-		start, order, rest = to, number, closing+rest
+		start, order = to, number
+		rest = closing + rest
 	}
 	t.edits = append(t.edits, edit{start, end, expand(rest), order})
 }
