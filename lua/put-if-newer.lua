@@ -14,7 +14,6 @@
 --   6 equal       1: where there is no value, the version that is remembered will do too; else 0
 --   7 format      the entry's format
 --   8 keep        the key's expiry in Redis, ms: ttl and the grace period
---   9 dated       1: the entry records the time of the write; else 0
 -- Replies
 --   late now            began after not-after; nothing was done
 --   stored now
@@ -54,7 +53,7 @@ end
 if version < least or version == least and (value or ARGV[6] ~= '1') then return {'older', clock, least} end
 
 local ends = ARGV[4] == '-1' and 999999999999999 or now + tonumber(ARGV[4])
-entry = '\255\204' .. ARGV[7] .. 'V' .. string.rep('\0', 24) .. string.format('%015.0f', ARGV[9] == '1' and now or 0)
+entry = '\255\204' .. ARGV[7] .. 'V' .. string.rep('\0', 24) .. string.format('%015.0f', now)
   .. string.format('%015.0f', ends) .. floor .. string.rep('0', 30) .. tail
 if ARGV[4] == '-1' then
   redis.call('SET', KEYS[1], entry)

@@ -12,7 +12,6 @@
 --   5 ttl         ms; -1: never expires
 --   6 tail        the entry from its version field on
 --   7 keep        the key's expiry in Redis, ms: ttl and the grace period
---   8 dated       1: the entry records the time of the write; else 0
 -- Replies
 --   late now      began after not-after; nothing was done
 --   stored now
@@ -26,7 +25,7 @@ if now > tonumber(ARGV[1]) then return {'late', clock} end
 if is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local ends = ARGV[5] == '-1' and 999999999999999 or now + tonumber(ARGV[5])
-local entry = '\255\204' .. ARGV[4] .. string.rep('\0', 24) .. string.format('%015.0f', ARGV[8] == '1' and now or 0)
+local entry = '\255\204' .. ARGV[4] .. string.rep('\0', 24) .. string.format('%015.0f', now)
   .. string.format('%015.0f', ends) .. string.rep('0', 65) .. ARGV[6]
 if ARGV[5] == '-1' then
   redis.call('SET', KEYS[1], entry)

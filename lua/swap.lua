@@ -16,8 +16,7 @@
 --   7 state       V behind the entry's format, as in 1V; empty: only the expiry changes
 --   8 tail        the entry from its version field on
 --   9 grace       how long the key stays in Redis after the expiry, ms
---   10 dated      1: the entry records the time of the write; else 0
---   11 writer     store, or cache: then it fails if the key holds a store's value
+--   10 writer     store, or cache: then it fails if the key holds a store's value
 -- Replies
 --   late now                began after not-after; nothing was done
 --   done now
@@ -29,7 +28,7 @@ local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
 -- include store-value.lua
-if ARGV[11] == 'cache' and is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
+if ARGV[10] == 'cache' and is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local head = redis.pcall('GETRANGE', KEYS[1], 0, 166)
 if type(head) == 'table' and not string.find(head.err, 'WRONGTYPE', 1, true) then return head end
@@ -44,7 +43,7 @@ local NEVER = 999999999999999
 local ends = tonumber(ARGV[6])
 if ends == 0 then ends = ARGV[5] == '-1' and NEVER or now + tonumber(ARGV[5]) end
 local left = string.format('%.0f', ends - now + tonumber(ARGV[9]))
-local times = string.rep('\0', 24) .. string.format('%015.0f%015.0f', ARGV[10] == '1' and now or 0, ends) -- no token
+local times = string.rep('\0', 24) .. string.format('%015.0f%015.0f', now, ends) -- no token
 if ends <= now then
   redis.call('DEL', KEYS[1])
 elseif ARGV[7] == '' then

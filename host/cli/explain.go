@@ -68,7 +68,7 @@ func (s *sheet) entry(e entryDetails, state string) {
 	if !e.LoadedAt.IsZero() {
 		s.line("loaded", timeAndAge(e.LoadedAt))
 	} else if state == "value" || state == "absent" || state == "expired" {
-		s.line("loaded", "not recorded: a client wrote the entry, an earlier release loaded it, it was the first of several variants, or a refresh has been tried since")
+		s.line("loaded", "not recorded: an earlier release stored the entry, or a refresh has been tried since")
 	}
 	if d := e.Deployment; d != nil {
 		text := word(d.Version == 0, "the configured loader", fmt.Sprint("version ", d.Version)) + " was live at that time"

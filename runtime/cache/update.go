@@ -218,13 +218,11 @@ func (k *Keyspace) swapFor(key string, change Change, old *entry.Entry) (swap l1
 	switch swap.ExpiresAt = change.Expiry.At; {
 	case swap.ExpiresAt == 0:
 		swap.TTL, err = c.putTTL(change.Expiry.TTL)
-		lifetime = swap.TTL
 	case old == nil || swap.ExpiresAt != old.Until:
 		_, err = c.putTTL(max(lifetime, time.Millisecond))
 	default: // the value keeps its expiry
 		err = c.checkRetention(old.Until != entry.Never)
 	}
-	swap.Dated = c.rules.FitsRefreshWindow(lifetime)
 	return swap, OpPut, err
 }
 

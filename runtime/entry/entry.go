@@ -94,7 +94,7 @@ var (
 type Entry struct {
 	State    State
 	Token    Token // of the lease, or of the refresh under way
-	IssuedAt int64 // when Token was issued, ms; without a Token, when the load began, or 0
+	IssuedAt int64 // when Token was issued, ms; without a Token, when the load began or the put ran, or 0
 	Until    int64 // end of the lease or of the value, ms, or Never
 	// Floor is the least version that may be stored until FloorUntil, ms; 0: any.
 	Floor      uint64

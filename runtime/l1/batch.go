@@ -82,7 +82,7 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 		if p.Fill.ExpiredFor > 0 {
 			left = "-" + milliseconds(max(p.Fill.ExpiredFor, 2*time.Millisecond)) // -1 would mean forever
 		}
-		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, left, e.tail, ttl(p.Fill.Keep()), flag(p.Fill.Dated)), i, len(e.tail), send)
+		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, left, e.tail, ttl(p.Fill.Keep())), i, len(e.tail), send)
 	}
 	t.Flush(send)
 	for i, p := range puts {

@@ -141,7 +141,7 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 	if err != nil {
 		return 0, err
 	}
-	r, err := n.writeVersion(ctx, script.PutIfNewer, key, f.Version, ttl(f.TTL), e.tail, flag(equal), e.state[:1], ttl(f.Keep()), flag(f.Dated))
+	r, err := n.writeVersion(ctx, script.PutIfNewer, key, f.Version, ttl(f.TTL), e.tail, flag(equal), e.state[:1], ttl(f.Keep()))
 	if err == nil && r.Tag == script.TagAlike {
 		return n.alike(r, f)
 	}

@@ -110,7 +110,8 @@ type Fill struct {
 	// Unretained, if positive, is when Redis removes a fill that RetainWitnesses has not extended.
 	// TTL must then be finite. Puts must not set it.
 	Unretained time.Duration
-	// Dated makes the entry record the time of its write, from which readers can tell its exact lifetime.
+	// Dated makes a fill record its own time instead of its load's start, so that readers can tell its
+	// exact lifetime. Puts ignore it, because they always record their time.
 	Dated bool
 	// ExpiredFor, if positive, makes a put store a value that expired that long ago. TTL must then be 0.
 	ExpiredFor time.Duration

@@ -24,7 +24,7 @@ func RevisionOf(e *entry.Entry) Revision {
 // Swap is a write that is applied only if the key has the expected revision.
 type Swap struct {
 	Expected Revision
-	// Value replaces the entry; its TTL, Grace and Dated are ignored. If it is nil, only the expiry changes.
+	// Value replaces the entry; its TTL and Grace are ignored. If it is nil, only the expiry changes.
 	Value *Fill
 	// ExpiresAt is the new expiry in Unix milliseconds on the server's clock, or entry.Never.
 	// A time in the past deletes the key. If it is 0, TTL applies.
@@ -32,8 +32,6 @@ type Swap struct {
 	TTL       time.Duration
 	// Grace is how long the value stays in Redis after its expiry.
 	Grace time.Duration
-	// Dated is as in Fill.
-	Dated bool
 }
 
 // Swap applies s and publishes an invalidation. If the key has another revision, it changes
@@ -48,7 +46,7 @@ func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (
 		}
 	}
 	r, err := n.writeOne(ctx, script.Swap, key, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail,
-		milliseconds(s.Grace), flag(s.Dated), writer(sealed))
+		milliseconds(s.Grace), writer(sealed))
 	if err != nil || r.Tag == script.TagDone {
 		if s.Value != nil || s.ExpiresAt != 0 && s.ExpiresAt <= r.Now { // a new expiry alone invalidates nothing
 			n.remember(sent, err, write)

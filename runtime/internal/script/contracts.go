@@ -55,7 +55,7 @@ var (
 		[]string{"not-after", "sha1", "token", "lease-ttl", "tombstone-ttl"},
 		Replies{TagLate: now, TagLease: now, TagChanged: now})
 	Put = New("put", lua.Put,
-		[]string{"not-after", "channel", "frame", "state", "ttl", "tail", "keep", "dated"},
+		[]string{"not-after", "channel", "frame", "state", "ttl", "tail", "keep"},
 		Replies{TagLate: now, TagStored: now})
 	Invalidate = New("invalidate", lua.Invalidate,
 		[]string{"not-after", "channel", "frame", "stale-ttl", "tombstone-ttl", "writer"},
@@ -73,7 +73,7 @@ var (
 		[]string{"not-after", "channel", "frame", "condition", "state", "ttl", "tail"},
 		Replies{TagLate: now, TagStored: now, TagSame: now, TagUnmatched: {"now", "digest"}})
 	PutIfNewer = New("put-if-newer", lua.PutIfNewer,
-		[]string{"not-after", "channel", "frame", "ttl", "tail", "equal", "format", "keep", "dated"},
+		[]string{"not-after", "channel", "frame", "ttl", "tail", "equal", "format", "keep"},
 		Replies{TagLate: now, TagStored: now, TagSame: now, TagAlike: {"now", "entry"}, TagOlder: {"now", "version"}})
 	DropIfNewer = New("drop-if-newer", lua.DropIfNewer,
 		[]string{"not-after", "channel", "frame", "version", "tombstone-ttl", "stale-ttl", "writer"},
@@ -98,7 +98,7 @@ var (
 		[]string{"not-after", "token", "new-token", "lease-ttl"},
 		Replies{TagLate: now, TagHeld: {"now", "left"}, TagRefused: now})
 	Swap = New("swap", lua.Swap,
-		[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace", "dated", "writer"},
+		[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace", "writer"},
 		Replies{TagLate: now, TagDone: now, TagConflict: {"now", "revision"}})
 	Classify = New("classify", lua.Classify, []string{"not-after"},
 		Replies{TagLate: now, TagValue: {"now", "format", "codec"}, TagForeignType: now, TagMiss: now})

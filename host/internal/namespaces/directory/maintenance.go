@@ -46,7 +46,7 @@ type Entry struct {
 	Value       string // the body, if the value is an HTTP response
 	ContentType string
 	Status      int       // of an HTTP response, otherwise 0
-	LoadedAt    time.Time // when its load began, by Redis's clock; zero if that is not recorded
+	LoadedAt    time.Time // when its load began or it was written, by Redis's clock; zero if that is not recorded
 }
 
 // Entry reads a key from Redis without side effects. It returns the zero Entry if there is none.

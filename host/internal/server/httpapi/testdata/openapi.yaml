@@ -509,7 +509,7 @@ components:
             value: { $ref: "#/components/schemas/Value", description: "The value in Redis, or the body of a response. Raw values that are valid UTF-8 use text" }
             contentType: { type: string }
             status: { type: integer, description: The status of a loader's response }
-            loadedAt: { type: string, format: date-time, description: "When the load began, by Redis's clock. Absent if the entry does not record it" }
+            loadedAt: { type: string, format: date-time, description: "When the load began or a client wrote the value, by Redis's clock. Absent if the entry does not record it" }
             deployment:
               type: object
               description: The deployment that was live at loadedAt. An instance that had not switched yet ran earlier code. Absent if the history cannot tell
