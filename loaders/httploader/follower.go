@@ -172,7 +172,7 @@ func (s *spool) followLocked() *Response {
 	f.response.Header, f.response.Body = s.client.Header.Clone(), f
 	s.value.followers++
 	s.followers[f] = struct{}{}
-	return &Response{Response: &f.response, sent: s.origin.sent, received: s.origin.received,
+	return &Response{Response: &f.response, IsDegraded: s.isDegraded, sent: s.origin.sent, received: s.origin.received,
 		cancel: func(error) { _ = f.Close() }, unlink: func() bool { return false }}
 }
 

@@ -59,6 +59,7 @@ type uncached struct{}
 
 func (uncached) DependOn(context.Context, string)    {}
 func (uncached) OfferStream([]string, loader.Stream) {}
+func (uncached) MayStore(int, []string, int64) bool  { return false }
 func (uncached) ContinueInBackground()               {}
 func (uncached) AfterStore(done func())              { done() }
 
@@ -249,11 +250,13 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	value, reason, err := s.await(ctx, func() {
 		streams = d.answers && d.fill.Receiver != nil && (!d.leftOut || plan.suitsAnyRequest())
 		if streams {
+			s.predict(d.control, tags)
 			d.fill.stream(d.asReceived(s.follow()))
 		}
 	}, func() {
 		// Clients that share a body which is too large to store would have to keep the same pace.
 		if entry, _ := EntryOf(string(head), httpvalue.ContentType); d.fill.hasReader() && s.isLikelyToFit() {
+			s.predict(d.control, tags)
 			d.control.OfferStream(tags, arrival{entry, s, d.Loader})
 		}
 	})

@@ -19,6 +19,8 @@ type Response struct {
 	*http.Response
 	// Reason is why a load does not store the response. It is Cacheable while that is being done.
 	Reason Reason
+	// IsDegraded reports that the response could be cached, but that the cache does not expect to store it.
+	IsDegraded bool
 	// Value is set in place of the body if a fetch handler has made the response. It lacks Set-Cookie, which Header has.
 	Value []byte
 

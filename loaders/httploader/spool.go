@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/recovery"
+	"github.com/cocache/cocache/runtime/loader"
 )
 
 const (
@@ -48,6 +49,7 @@ type spool struct {
 	counted     int       // the part of held that share has given
 	err         error     // of the origin's body; io.EOF if it is complete
 	reason      Reason    // why the copy was given up
+	isDegraded  bool      // see predict
 	loading     bool      // the load has not yet called release
 	followers   map[*follower]struct{}
 }
@@ -183,6 +185,17 @@ func (s *spool) isLikelyToFit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.end >= 0 || len(s.value.data) < s.limit/8
+}
+
+// predict sets Response.IsDegraded for the followers that come later. Only the load may call it.
+func (s *spool) predict(control loader.Control, tags []string) {
+	s.mu.Lock()
+	size := max(s.end, len(s.value.data))
+	s.mu.Unlock()
+	mayStore := control.MayStore(s.client.StatusCode, tags, int64(size))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isDegraded = !mayStore
 }
 
 // release ends the load's use of the spool.

@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/runtime/stamp"
 )
 
 // DependOn implements loader.Control.
@@ -29,6 +30,24 @@ func (call *loaderCall) OfferStream(tags []string, s loader.Stream) {
 	res := l.result(&Item{Lookup: Lookup{Kind: Value, Source: FromLoader}})
 	res.stream, res.basis = s, basis{guard: l.tiers.Registry.Guard(l.since, deps.Witnesses)}
 	l.group().Announce(l.flight, res)
+}
+
+// MayStore implements loader.Control. It only predicts what fill decides.
+func (call *loaderCall) MayStore(status int, tags []string, bytes int64) bool {
+	l := call.load
+	hasNoToken := l.degraded != NotDegraded || l.mode == modeAlone && l.marker == "" // the load's timer may be writing l.leased
+	key := stamp.NewGuard(l.since)
+	key.Watch(l.stamps, l.key)
+	if hasNoToken || !key.Holds() || l.basis.replacedLoader || l.prefersOldEntry(status, true) {
+		return false
+	}
+	if call.inputs != nil {
+		deps := call.inputs.Dependencies().With(l.tiers.Self.Name, tags)
+		if deps.Untracked != nil || deps.NotInL1 || !l.tiers.Registry.Guard(l.since, deps.Witnesses).Holds() {
+			return false
+		}
+	}
+	return l.hasRoom == nil || l.hasRoom(bytes+l.sizeOf(l.key, l.rules.Value(nil, "", l.policy.TTL)))
 }
 
 // ContinueInBackground implements loader.Control.

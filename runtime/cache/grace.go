@@ -149,8 +149,12 @@ func (l *load) awaitRevalidation(detached *load) {
 // entry. Only a failure with a lifetime of its own replaces an entry that can no longer be served.
 func (l *load) keepsOldEntry() bool {
 	meta := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType)
-	isStorable := meta.Kind == httpvalue.Complete && !l.noStore
-	return httpvalue.IsFailure(meta.Status) && (l.replaces || l.grace.replaces) && (!isStorable || !l.grace.unusable)
+	return l.prefersOldEntry(meta.Status, meta.Kind == httpvalue.Complete && !l.noStore)
+}
+
+// prefersOldEntry is keepsOldEntry for a response with that status.
+func (l *load) prefersOldEntry(status int, isStorable bool) bool {
+	return httpvalue.IsFailure(status) && (l.replaces || l.grace.replaces) && (!isStorable || !l.grace.unusable)
 }
 
 // fallBack reads L1 again, since the expired value may have been invalidated during the

@@ -12,6 +12,9 @@ type Control interface {
 	// OfferStream offers a response whose body is still arriving to the readers that wait, and to those that
 	// come later. The cache calls s.Join only for a reader that could use a finished result with these tags.
 	OfferStream(tags []string, s Stream)
+	// MayStore reports false if something is already known to keep a response with this status, these tags and
+	// about this many bytes out of Redis. It reserves nothing, and may wait for one command to Redis.
+	MayStore(status int, tags []string, bytes int64) bool
 	// ContinueInBackground lets a load that forwards a client's request run on after its last reader has left.
 	// It would otherwise be canceled.
 	ContinueInBackground()

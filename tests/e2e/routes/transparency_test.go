@@ -137,7 +137,7 @@ func (c *comparison) compare(r generatedRequest) {
 // or a part of a response that is being stored, does not depend on what the rules leave out of its key.
 func (c *comparison) answered(r generatedRequest, got servicetest.Response, forwarded []received) generatedRequest {
 	status := got.Header.Get("Cache-Status")
-	isEntry := strings.HasPrefix(status, "cocache-l") || strings.HasSuffix(status, "detail=storing")
+	isEntry := strings.HasPrefix(status, "cocache-l") || strings.HasSuffix(status, "detail=storing") || strings.HasSuffix(status, "detail=degraded")
 	isPart := strings.Contains(status, "fwd=uri-miss") && strings.HasSuffix(status, "detail=partial") && forwarded[0].differsFrom(r)
 	if (isEntry || isPart) && got.Header["Redirect"] == nil {
 		return c.rules.filling(r)

@@ -86,7 +86,7 @@ func (x *exchange) serveConfirmed(m *match, confirmation *httploader.Response) {
 	if h["Age"] == nil {
 		h["Age"] = []string{"0"}
 	}
-	x.serveEntry(m, cacheStatus("stale", http.StatusNotModified, httploader.ReasonNoCache))
+	x.serveEntry(m, cacheStatus("stale", http.StatusNotModified, httploader.ReasonNoCache.String()))
 }
 
 // serveUsable answers a request from the entry that suits it.

@@ -136,7 +136,11 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 			if resp.ContentLength == 0 { // a flush would keep HTTP/2 from ending the stream with the headers, as a gRPC error must
 				proxy.FlushInterval = 0
 			}
-			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(fwd, resp.StatusCode, reason))
+			detail := "storing"
+			if resp.IsDegraded {
+				detail = "degraded"
+			}
+			resp.Header["Cache-Status"] = append(resp.Header["Cache-Status"], cacheStatus(fwd, resp.StatusCode, cmp.Or(reason.String(), detail)))
 			return resp.Response, nil
 		}),
 		ErrorHandler:  func(_ http.ResponseWriter, _ *http.Request, err error) { failure = err },
@@ -150,8 +154,8 @@ func (x *exchange) relay(ctx context.Context, fwd string, reason httploader.Reas
 	return failure
 }
 
-func cacheStatus(fwd string, status int, reason httploader.Reason) string {
-	return "cocache; fwd=" + fwd + "; fwd-status=" + strconv.Itoa(status) + "; detail=" + cmp.Or(reason.String(), "storing")
+func cacheStatus(fwd string, status int, detail string) string {
+	return "cocache; fwd=" + fwd + "; fwd-status=" + strconv.Itoa(status) + "; detail=" + detail
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)

@@ -44,7 +44,7 @@ func (x *exchange) serveOwnValue(ctx context.Context, want cache.Want, m *match,
 	}
 	failed := x.countPass(ctx, own.Reason, nil, func() error {
 		x.relayed = &relayed{status: own.StatusCode}
-		refused = x.w.WriteValue(m.Key, m.found, cacheStatus(fwd, own.StatusCode, own.Reason))
+		refused = x.w.WriteValue(m.Key, m.found, cacheStatus(fwd, own.StatusCode, own.Reason.String()))
 		return nil
 	})
 	return cmp.Or(refused, failed)

@@ -1,6 +1,7 @@
 package httpcache_test
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"fmt"
@@ -84,6 +85,63 @@ func TestLeaderGetsTheBodyAsItArrives(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Whether another instance finds the response afterwards is the reference.
+func TestStreamSaysWhetherItIsBeingStored(t *testing.T) {
+	rest := strings.Repeat("x", 1000)
+	for name, c := range map[string]struct {
+		room     int64
+		tag      string
+		overtake func(*instance) // before the origin answers
+		isStored bool
+	}{
+		"room in the quota":     {room: 2000, isStored: true},
+		"no room for the body":  {room: 1000},
+		"invalidated URL":       {overtake: func(i *instance) { i.invalidate("/live") }},
+		"other URL invalidated": {overtake: func(i *instance) { i.invalidate("/other") }, isStored: true},
+		"invalidated tag":       {overtake: func(i *instance) { i.cache.InvalidateTags(context.Background(), []string{"news"}) }},
+		"tag that is too long":  {tag: strings.Repeat("t", 300)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.room = c.room
+				a, b := w.instance(), w.instance()
+				a.options.Tags = []string{cmp.Or(c.tag, "news")}
+				b.options = a.options
+				source, release := w.originStreams(int64(len("one "+rest)), cacheable), w.hold()
+				leader := a.start("GET /live")
+				if c.overtake != nil {
+					c.overtake(a)
+				}
+				release()
+				w.send(source, "one ")
+				w.send(source, rest)
+				_ = source.Close()
+				detail, later := "degraded", "new"
+				if c.isStored {
+					detail, later = "storing", "one "+rest
+				}
+				w.expectDetail(w.expect(leader, 200, "one "+rest), detail)
+				w.originSends(200, "new", cacheable)
+				b.get("/live", later)
+			})
+		})
+	}
+}
+
+func TestStreamWithoutRedisIsDegradedForAllItsClients(t *testing.T) {
+	bubble(t, func(w *world) {
+		a, source := w.instance(), w.originStreams(-1, cacheable)
+		w.redis.Close()
+		leader, joiner := a.start("GET /live"), a.start("GET /live")
+		w.send(source, "one ")
+		time.Sleep(httploader.JoinDelay)
+		w.send(source, "two")
+		_ = source.Close()
+		w.expectDetail(w.expect(leader, 200, "one two"), "degraded")
+		w.expectDetail(w.expect(joiner, 200, "one two"), "degraded")
+	})
 }
 
 func TestStalledLeaderDelaysNobody(t *testing.T) {

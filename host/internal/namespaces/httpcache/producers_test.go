@@ -4,6 +4,7 @@ package httpcache_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
@@ -66,6 +67,15 @@ func (c failureCounter) LoadFailed(context.Context, string, error) { c.w.failure
 func (w *world) options(instead *instance) (cache.Options, *stagedL1) {
 	log := slog.New(slog.NewTextHandler(&w.log, nil))
 	o := cache.Options{Name: "api", Logger: log, Policy: w.policy, Observer: failureCounter{w: w}}
+	if room := w.room; room > 0 {
+		o.HasRoom = func(bytes int64) bool { return bytes <= room }
+		o.Reserve = func(bytes int64) error {
+			if bytes > room {
+				return errors.New("over quota")
+			}
+			return nil
+		}
+	}
 	if instead != nil {
 		o.Instead = instead.cache
 		return o, instead.l1

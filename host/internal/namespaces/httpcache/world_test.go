@@ -35,6 +35,7 @@ type world struct {
 	policy      policy.Policy
 	config      httploader.Config
 	group       *cache.Group // of the next instances; may be nil
+	room        int64        // of the next instances' quota; 0 for none
 	failures    atomic.Int32 // that instances have logged
 	log         capture.Buffer
 	unreachable atomic.Bool // the origin refuses connections

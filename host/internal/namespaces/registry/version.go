@@ -170,6 +170,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	}
 	if v.storage != nil {
 		o.Reserve, o.MaxLeaseBytes = v.storage.Reserve, v.storage.MaxLeaseBytes()
+		o.HasRoom = v.storage.HasRoom
 	}
 	if r.View().Config.Redis.EvictionPolicy == config.Refuse {
 		o.CheckRetention = r.opts.Redis.RetentionCheck(config.EvictionOverride)

@@ -96,12 +96,16 @@ func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota 
 // last one that it read.
 func (q *Quota) Reserve(bytes int64) error { return q.reserve(bytes, forValue) }
 
+// HasRoom reports whether Reserve would admit the bytes now. It counts neither them nor a refusal.
+func (q *Quota) HasRoom(bytes int64) bool { return q.reserve(bytes, forPrediction) == nil }
+
 // purpose is what bytes are reserved for.
 type purpose uint8
 
 const (
 	forValue purpose = iota
 	forTombstone
+	forPrediction
 )
 
 func (q *Quota) reserve(bytes int64, p purpose) error {
@@ -129,8 +133,13 @@ func (q *Quota) tryReserve(bytes int64, p purpose) (decided bool, err error) {
 		suspended = max(q.suspendFor-time.Since(q.floorDroppedAt), 0)
 	}
 	if used+bytes-q.maxBytes > room || suspended > 0 {
-		q.refused, q.refusedAt = q.refused+1, time.Now()
+		if p != forPrediction {
+			q.refused, q.refusedAt = q.refused+1, time.Now()
+		}
 		return true, &problem.QuotaError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes, Suspended: suspended}
+	}
+	if p == forPrediction {
+		return true, nil
 	}
 	if q.unreported > q.maxBytes/steps && time.Since(q.failedAt) >= retryDelay {
 		return false, nil

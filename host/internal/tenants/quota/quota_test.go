@@ -204,3 +204,14 @@ func TestReloadKeepsUsage(t *testing.T) {
 		t.Errorf("want exactly 500 free bytes, have %+v", raised.Figures())
 	}
 }
+
+func TestHasRoomCountsNothing(t *testing.T) {
+	q := New(newRedis(t), "ns", 1000, nil)
+	reserve(t, q, 600)
+	if !q.HasRoom(400) || q.HasRoom(401) {
+		t.Errorf("HasRoom is %t for the rest of the quota, and %t for one byte more", q.HasRoom(400), q.HasRoom(401))
+	}
+	if f := q.Figures(); f.UsedBytes != 600 || f.Refused != 0 {
+		t.Errorf("after HasRoom: %+v", f)
+	}
+}
