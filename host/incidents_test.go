@@ -88,6 +88,14 @@ var incidentsOfMisses = map[string]incident{
 		cause: cause.Evicted, code: "evictions"},
 	"Vary": {before: proxyScene.with(scene{request: "GET /item/{key}\nUser-Agent: browser {n}"}), cause: cause.Variant, code: "variants",
 		during: scene{origin: answering(200, "1", lifetime, "Vary: Accept, User-Agent")}, says: []string{"header User-Agent"}},
+	"three languages": {before: staticSite, during: scene{request: browsing("Accept-Language", "en-US", "de", "fr")},
+		cause: cause.ImpliedVariant, code: "implied-variants", says: []string{"header Accept-Language ", "implied-vary: false"}, never: "en-US",
+		advised: &scene{route: "namespace: shop, implied-vary: false"}},
+	"versions of an app": {before: staticSite, during: scene{request: browsing("X-App-Version", "1.7", "1.8", "2.0")},
+		code: "implied-variants", says: []string{"header X-App-Version ", "harmless-headers"}, never: "implied-vary",
+		advised: &scene{route: "namespace: shop, harmless-headers: [X-App-Version]"}},
+	"languages that the origin names": {before: staticSite, code: "ttl-too-short", never: "implied-vary",
+		during: scene{request: browsing("Accept-Language", "en-US", "de", "fr"), origin: staticFiles("Vary: Accept-Language")}},
 	"writer has stopped": {cause: cause.Unfilled, code: "unfilled", says: []string{"100% of reads find no entry", "0 writes"},
 		before: scene{loader: "none", everySecond: sendingAll("PUT " + keysPath + "{key}")}},
 	"clients force reloads": {before: proxyScene.with(scene{route: "namespace: shop, client-reload: true"}),
@@ -98,6 +106,27 @@ var incidentsOfMisses = map[string]incident{
 	"stale values at once":          {during: scene{settings: "ttl: 1s, stale-while-revalidate: 1m"}, cause: cause.Stale},
 	"deployment that starts slowly": {before: scene{settings: "ttl: 30s", loader: scriptLoader(`return 1`)}, during: scene{everySecond: startSlowly}},
 	"harmless deployment":           {during: scene{once: deploying(`export const load = () => 2`)}},
+}
+
+var staticSite = proxyScene.with(scene{settings: "ttl: 1m", origin: staticFiles()})
+
+// staticFiles states no lifetime. The first segment of a path is its media type.
+func staticFiles(headers ...string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", strings.Split(r.URL.Path, "/")[1]+"/x")
+		answering(200, "1", headers...)(w, r)
+	}
+}
+
+// browsing reads files of four media types with each value of a header. Accept has more values than that header.
+func browsing(header string, values ...string) string {
+	var requests []string
+	for _, mediaType := range []string{"image", "font", "text", "video"} {
+		for _, value := range values {
+			requests = append(requests, fmt.Sprintf("GET /%s/{key}\nAccept: %[1]s/*\n%s: %s", mediaType, header, value))
+		}
+	}
+	return strings.Join(requests, "|")
 }
 
 var incidentsOfStoring = map[string]incident{
@@ -247,7 +276,7 @@ func TestEveryCauseHasAnIncident(t *testing.T) {
 
 // reportedCauses lists all causes that a report can have.
 var reportedCauses = []cause.Cause{
-	cause.New, cause.Expired, cause.Invalidated, cause.Evicted, cause.Variant, cause.Unfilled, cause.Reloaded, cause.Stale,
+	cause.New, cause.Expired, cause.Invalidated, cause.Evicted, cause.Variant, cause.ImpliedVariant, cause.Unfilled, cause.Reloaded, cause.Stale,
 	cause.NoStore, cause.Setting, cause.Unstorable, cause.FillFailed, cause.Bypass, cause.NotCached, cause.Credentials, cause.Personal,
 	cause.OriginError, cause.ErrorResponse, cause.LoaderError, cause.Timeout, cause.CircuitOpen,
 	cause.RedisError, cause.Limit, cause.Refused, cause.Invalid, cause.Canceled,

@@ -110,6 +110,23 @@ func (e Entry) HasGuessedLifetime() bool {
 	return slices.ContainsFunc(appendLists(make([]string, 0, maxLists), e), func(names string) bool { return strings.Contains(names, negotiation) })
 }
 
+// ImpliedHeaders returns the headers that give r its own variant of the response e only because its lifetime
+// is guessed: neither the origin nor the route has asked for that.
+func (r *Request) ImpliedHeaders(e Entry) []string {
+	if r.audience != anonymous || !e.HasGuessedLifetime() {
+		return nil
+	}
+	stated := slices.Clone(r.route.Vary)
+	for name, value := range e.Fields() {
+		if name == "Vary" {
+			stated = append(stated, varyNames(http.Header{name: {value}}, false, false)...)
+		}
+	}
+	return slices.DeleteFunc(append([]string{"Accept-Language", "Accept", "Origin"}, r.UnlistedHeaders()...), func(name string) bool {
+		return r.route.omits(name) || slices.Contains(stated, name)
+	})
+}
+
 // fits reports whether the origin would have given this request the response in e, whose selector is s.
 func (r *Request) fits(e Entry, s selector) bool {
 	if e.Status == 0 { // a value that a client has put

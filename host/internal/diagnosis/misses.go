@@ -79,6 +79,8 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 		f.Code = "variants"
 		f.Evidence = []string{"A header does so if the origin's Vary or the route's vary names it, or if the origin states no lifetime."}
 		return "miss, because each of the many values of the header " + subject + " selects another variant", minCost
+	case cause.ImpliedVariant:
+		return "miss, because each value of the header " + subject + " gets its own copy of a response", describeImpliedVariants(f, subject)
 	case cause.Unfilled:
 		f.Code = "unfilled"
 		return "find no entry, and nothing fills it", mostShare
@@ -209,6 +211,19 @@ func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float
 	f.PredictedHitRatio = new(min(e.hitRatio+gain, 0.99))
 	f.Advice = fmt.Sprintf("With %s, the hit ratio would be about %s.", change, percent(*f.PredictedHitRatio))
 	return minCost
+}
+
+// describeImpliedVariants needs a larger share for a header that browsers do not send, because its copies may be intended.
+func describeImpliedVariants(f *Finding, header string) (minShare float64) {
+	f.Code, f.suspects = "implied-variants", ofSettings
+	f.Evidence = []string{"The origin's Vary does not name it, but the lifetime is guessed, so Vary may be incomplete. Each copy takes its own room."}
+	const stated = " If the origin sends Cache-Control: max-age and the route has no ttl, only Vary counts."
+	if !slices.Contains([]string{"Accept", "Accept-Language", "Origin"}, header) {
+		f.Advice = "If no response depends on it, add it to the route's harmless-headers (--harmless-header)." + stated
+		return minCost
+	}
+	f.Advice = "Set implied-vary: false on a route whose responses do not depend on Accept, Accept-Language or Origin, such as one for static files." + stated
+	return minFaultCost
 }
 
 // describeExpiries takes the subject of cause.Missing.

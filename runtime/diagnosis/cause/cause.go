@@ -22,10 +22,11 @@ const (
 	Invalidated Cause = "invalidated" // also during the load
 	Evicted     Cause = "evicted"
 
-	Variant  Cause = "variant"  // a request header with many values selects the response
-	Unfilled Cause = "unfilled" // nothing could be loaded
-	Reloaded Cause = "reloaded" // the reader has asked for that
-	Stale    Cause = "stale"    // a setting gave the reader an old value
+	Variant        Cause = "variant"         // a request header with many values selects the response
+	ImpliedVariant Cause = "implied-variant" // a header selects another copy only because the lifetime is guessed
+	Unfilled       Cause = "unfilled"        // nothing could be loaded
+	Reloaded       Cause = "reloaded"        // the reader has asked for that
+	Stale          Cause = "stale"           // a setting gave the reader an old value
 )
 
 // The result was not stored.

@@ -35,6 +35,8 @@ func (x *exchange) answer(ctx context.Context, want cache.Want, m *match, fwd st
 	switch {
 	case m.receiver.isStreaming():
 		x.load = new(m.found)
+		loaded, _ := httploader.EntryOf(m.found.Value, m.found.ContentType)
+		x.noteImplied(m, loaded)
 		return x.countPass(ctx, m.streamReason(), err, m.receiver.wait)
 	case m.private != nil && x.isHandler:
 		return x.serveOwnValue(ctx, want, m, fwd)
@@ -110,6 +112,7 @@ func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *
 	}
 	if m.isOwnLoad() {
 		x.countUnlisted(m.entry)
+		x.noteImplied(m, m.entry)
 	}
 	x.cache.CountReadAs(&m.found, nil, x.revise)
 	x.serveEntry(m, status)

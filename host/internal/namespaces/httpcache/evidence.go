@@ -22,6 +22,8 @@ import (
 // revise corrects the cause of a load that the cache has made for the request.
 func (x *exchange) revise(c cause.Cause) cause.Cause {
 	switch {
+	case c.Code() == cause.Missing && x.impliedVariants != "":
+		return cause.ImpliedVariant.With(x.impliedVariants)
 	case c.Code() == cause.Missing && x.manyVariants != "":
 		return cause.Variant.With(x.manyVariants)
 	case c == cause.TTLOfResponse && x.overridesTTL:
@@ -91,33 +93,50 @@ const (
 	manyValues = 10
 	// valueMemory is how long they are counted.
 	valueMemory = 10 * time.Minute
+	// maxCountedHeaders leaves room for the three headers of negotiation in about forty media types.
+	maxCountedHeaders = 128
 )
 
-// headerValues estimates how many values the headers have that select variants. It is safe for concurrent use.
+// headerValues estimates how many values the headers have that select variants. It keeps only hashes, and is safe for
+// concurrent use.
 type headerValues struct {
 	mu     sync.Mutex
-	byName map[string]uint64 // guarded by mu; each value sets one bit
+	byName map[uint64]uint64 // guarded by mu; by the hash of a group and a name; each value sets one bit
 	since  time.Time         // guarded by mu
 }
 
-// add notes the values of a request, and returns the header that has had the most, if those are many.
-func (v *headerValues) add(names []string, h http.Header) (name string) {
+// add notes the values of a request, and returns the first of the headers that have had the most within a group of requests.
+func (v *headerValues) add(group string, names []string, h http.Header) (name string, values int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if time.Since(v.since) > valueMemory {
-		v.byName, v.since = map[string]uint64{}, time.Now()
+		v.byName, v.since = map[uint64]uint64{}, time.Now()
 	}
-	most := manyValues - 1
 	for _, n := range names {
-		if len(n) > maxNameBytes || v.byName[n] == 0 && len(v.byName) == maxCountedNames {
+		id := xxhash.Sum64String(group) + xxhash.Sum64String(n)
+		if len(n) > maxNameBytes || v.byName[id] == 0 && len(v.byName) == maxCountedHeaders {
 			continue
 		}
-		v.byName[strings.Clone(n)] |= 1 << (xxhash.Sum64String(h.Get(n)) % 64)
-		if count := bits.OnesCount64(v.byName[n]); count > most {
-			name, most = n, count
+		v.byName[id] |= 1 << (xxhash.Sum64String(h.Get(n)) % 64)
+		if count := bits.OnesCount64(v.byName[id]); count > values {
+			name, values = n, count
 		}
 	}
-	return name
+	return name, values
+}
+
+// noteImplied follows the load of a response. If that is a further copy of its URL, it finds the header that causes
+// such copies. It counts values per media type, because even one browser sends another Accept for each.
+func (x *exchange) noteImplied(m *match, loaded httploader.Entry) {
+	names := x.request.ImpliedHeaders(loaded)
+	if len(names) == 0 {
+		return
+	}
+	name, values := x.impliedValues.add(loaded.Get("Content-Type"), names, x.r.Header)
+	isStatedCause := x.manyVariants != "" && !slices.Contains(names, x.manyVariants)
+	if m.isVariant && values > 1 && !isStatedCause {
+		x.impliedVariants = name
+	}
 }
 
 // noteVariant is called for a request whose variant is not in memory, and reports whether to cache that. It is
@@ -127,7 +146,9 @@ func (x *exchange) noteVariant(index httploader.Entry) bool {
 	if index.HasGuessedLifetime() {
 		unlisted = x.request.UnlistedHeaders()
 	}
-	x.manyVariants = x.values.add(append(x.request.SelectingHeaders(index), unlisted...), x.r.Header)
+	if name, values := x.values.add("", append(x.request.SelectingHeaders(index), unlisted...), x.r.Header); values >= manyValues {
+		x.manyVariants = name
+	}
 	if !slices.Contains(unlisted, x.manyVariants) {
 		return true
 	}

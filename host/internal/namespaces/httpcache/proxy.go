@@ -27,20 +27,21 @@ type Proxy struct {
 	// ExpectsHTTPS reports that the proxy listener has TLS or trusted proxies. Set it before the first read.
 	ExpectsHTTPS bool
 
-	cache       *cache.Cache
-	loader      *httploader.Loader
-	namespace   *directory.Namespace
-	policy      policy.Policy
-	log         *slog.Logger
-	warnings    notice.Notice
-	passes      *Passes
-	cookies     nameCounts // that cause passes
-	credentials nameCounts // headers that cause passes
-	unlisted    nameCounts // headers that cause misses; see countUnlisted
-	values      headerValues
-	recentUse   func() *recentUse // allocates it for the first URL with variants
-	isHandler   bool
-	observer    cache.Observer // the cache's, which is also told of the origin's failures outside a load
+	cache         *cache.Cache
+	loader        *httploader.Loader
+	namespace     *directory.Namespace
+	policy        policy.Policy
+	log           *slog.Logger
+	warnings      notice.Notice
+	passes        *Passes
+	cookies       nameCounts        // that cause passes
+	credentials   nameCounts        // headers that cause passes
+	unlisted      nameCounts        // headers that cause misses; see countUnlisted
+	values        headerValues      // see noteVariant
+	impliedValues headerValues      // see noteImplied
+	recentUse     func() *recentUse // allocates it for the first URL with variants
+	isHandler     bool
+	observer      cache.Observer // the cache's, which is also told of the origin's failures outside a load
 
 	servesWebDAV atomic.Bool // see noteWebDAV
 }
@@ -132,9 +133,10 @@ type exchange struct {
 	uncounted httploader.Reason
 
 	// For the cause of the read.
-	load         *cache.Lookup // of a streamed response; may be nil
-	manyVariants string        // see noteVariant
-	overridesTTL bool
+	load            *cache.Lookup // of a streamed response; may be nil
+	manyVariants    string        // see noteVariant
+	impliedVariants string        // see noteImplied
+	overridesTTL    bool
 
 	detached bool // see Client.Detached
 
