@@ -14,7 +14,7 @@ func archive(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]b
 
 // StartDownload serves one file of that size under every path.
 func StartDownload(t *testing.T, size int64) *Origin {
-	return startOrigin(t, func(w http.ResponseWriter, _ *http.Request) {
+	return StartCustomOrigin(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Cache-Control", "max-age=3600")
 		w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
 		_, _ = io.Copy(w, archive(size)) // the client checks what it gets

@@ -21,7 +21,7 @@ type Origin struct {
 // StartOrigin serves JSON that may be cached for ten minutes, which is also cocache's default TTL.
 // It calls value with the last segment of the path, and responds after the delay.
 func StartOrigin(t *testing.T, delay time.Duration, value func(key string) string) *Origin {
-	return startOrigin(t, serveValues(delay, value))
+	return StartCustomOrigin(t, serveValues(delay, value))
 }
 
 func serveValues(delay time.Duration, value func(key string) string) http.HandlerFunc {
@@ -35,7 +35,8 @@ func serveValues(delay time.Duration, value func(key string) string) http.Handle
 	}
 }
 
-func startOrigin(t *testing.T, serve http.HandlerFunc) *Origin {
+// StartCustomOrigin counts the requests to a handler.
+func StartCustomOrigin(t *testing.T, serve http.HandlerFunc) *Origin {
 	o := &Origin{}
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		o.Requests.Add(1)

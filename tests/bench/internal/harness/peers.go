@@ -74,7 +74,7 @@ http {
   keepalive_requests 1000000000;
   open_file_cache max=%d inactive=10m; open_file_cache_valid 10m;
   client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-  proxy_cache_path cache keys_zone=cache:64m use_temp_path=off;
+  proxy_cache_path cache keys_zone=cache:64m use_temp_path=off %s;
   upstream origin { server %s; keepalive 256; keepalive_requests 1000000000; }
   server {
     listen %s reuseport; %s
@@ -92,18 +92,25 @@ func StartNginx(t *testing.T, o *Origin, token string, directives ...string) *Se
 	if token != "" {
 		directives = append(directives, fmt.Sprintf(`if ($http_authorization != "Bearer %s") { return 401; }`, token))
 	}
-	return startNginx(t, o, "", strings.Join(directives, " "))
+	return startNginx(t, o, "", "", strings.Join(directives, " "))
 }
 
-func startNginx(t *testing.T, o *Origin, serverDirectives, locationDirectives string) *Server {
+// StartLimitedNginx starts nginx with a max_size, which is the only reason for it to remove a response.
+func StartLimitedNginx(t *testing.T, o *Origin, maxBytes int) *Server {
+	return startNginx(t, o, fmt.Sprintf("max_size=%d inactive=1d", maxBytes), "", "")
+}
+
+func startNginx(t *testing.T, o *Origin, cacheParameters, serverDirectives, locationDirectives string) *Server {
 	address := freeAddress(t)
 	var limit unix.Rlimit
 	Check(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
 	files := min(limit.Max, 1<<18)
 	cachedFiles := max(files, 3*nginxConnections) - 2*nginxConnections // each connection may also have a file open
 	config := WriteFile(t, "nginx.conf",
-		fmt.Sprintf(nginxConfig, files, nginxConnections, cachedFiles, o.address, address, serverDirectives, locationDirectives))
-	return start(t, address, daemon(t, "nginx", "nginx"), "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
+		fmt.Sprintf(nginxConfig, files, nginxConnections, cachedFiles, cacheParameters, o.address, address, serverDirectives, locationDirectives))
+	s := start(t, address, daemon(t, "nginx", "nginx"), "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
+	s.CacheDirectory = filepath.Join(filepath.Dir(config), "cache")
+	return s
 }
 
 // daemon finds a program, also in /usr/sbin, which is not in an ordinary user's PATH.

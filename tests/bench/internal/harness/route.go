@@ -54,7 +54,7 @@ func (s *Server) KeyURL(path string) string {
 // StartNginxTLS is StartNginx with HTTP/2 and TLS 1.3, and with the cipher that Go selects.
 func StartNginxTLS(t *testing.T, o *Origin, c *Certificate) *Server {
 	address := freeAddress(t)
-	s := startNginx(t, o, fmt.Sprintf("listen %s ssl http2 reuseport; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
+	s := startNginx(t, o, "", fmt.Sprintf("listen %s ssl http2 reuseport; ssl_certificate %s; ssl_certificate_key %s; ssl_protocols TLSv1.3; "+
 		"ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256;", address, c.CertFile, c.KeyFile), "")
 	s.Address, s.encrypted = address, true
 	return s

@@ -28,6 +28,7 @@ type Server struct {
 	Stop    func()        // may be called more than once
 
 	RESP, Admin, Proxy string // set if the server has that listener
+	CacheDirectory     string // set for nginx
 
 	encrypted bool
 	keyAPI    string // the address of the HTTP API, if Address is a route's

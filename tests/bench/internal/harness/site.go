@@ -95,7 +95,7 @@ func (s *Site) Header(number int) http.Header {
 
 // Start serves the site, and responds after the delay.
 func (s *Site) Start(t *testing.T, delay time.Duration) *Origin {
-	return startOrigin(t, func(w http.ResponseWriter, r *http.Request) {
+	return StartCustomOrigin(t, func(w http.ResponseWriter, r *http.Request) {
 		number, err := strconv.Atoi(path.Base(r.URL.Path))
 		if err != nil || number < 0 {
 			http.NotFound(w, r)
