@@ -13,6 +13,7 @@
 package config
 
 import (
+	"context"
 	"net/netip"
 	"os"
 	"time"
@@ -311,6 +312,8 @@ type Loader struct {
 	// Version is the deployment that the code comes from, or 0 for the configured code.
 	// Values that were loaded under a lower Generation are invalid. Load sets neither.
 	Version, Generation uint64
+	// ReadSource takes the place of Source if it is set; see WithStoredCode.
+	ReadSource func(context.Context) ([]byte, error) `json:"-"`
 
 	// At is where the file names the loader, without a message: a fault that
 	// only its engine can find belongs there.

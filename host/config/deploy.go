@@ -1,6 +1,7 @@
 package config
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -105,6 +106,13 @@ func (l *Loader) WithCode(engine Engine, code []byte) *Loader {
 	deployed.Name, deployed.Uploaded = "loader."+string(engine), true
 	deployed.setEngine(engine)
 	return &deployed
+}
+
+// WithStoredCode is WithCode for code with the given checksum, which is read only when the loader is opened.
+func (l *Loader) WithStoredCode(engine Engine, sum string, read func(context.Context) ([]byte, error)) *Loader {
+	deployed := l.WithCode(engine, nil)
+	deployed.SHA256, deployed.ReadSource = sum, read
+	return deployed
 }
 
 // setEngine selects an engine together with the options that the operator has set for it.

@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/cocache/cocache/loaders/child"
@@ -57,10 +56,7 @@ func (f *Follower) advance(ctx context.Context) {
 		return
 	}
 	release := f.release(ctx, s.record)
-	if errors.Is(release.Err, errNoArtifact) && due {
-		f.askForRepair(ctx)
-	}
-	f.save(s.record, release)
+	f.save(ctx, s.record, release.Code)
 	if due {
 		f.update(func(s *state) { s.activation.running = true })
 		f.m.start(func() { f.activate(f.ctx, s, release) })

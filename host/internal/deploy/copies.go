@@ -232,14 +232,8 @@ func (h *History) updateCopy(ctx context.Context, decide func(Copy) (Copy, bool)
 
 // saveCopy gives a copied record a disk copy, although its namespace may never be opened on this instance.
 func (h *History) saveCopy(ctx context.Context, next record) {
-	var code []byte
-	err := h.store.deleteUnused(ctx, h.record, next)
-	if live := next.live(); live.SHA256 != "" && h.disk.artifact(live.SHA256) == nil {
-		var failure error
-		code, failure = h.store.download(ctx, live)
-		err = errors.Join(err, failure)
-	}
-	if err = errors.Join(err, h.disk.save(next, code)); err != nil && h.m.copyNotice.Due() {
+	err := errors.Join(h.store.deleteUnused(ctx, h.record, next), h.disk.fetchArtifact(ctx, h.store, next.live()), h.disk.save(next))
+	if err != nil && h.m.copyNotice.Due() {
 		h.m.log.Warn("copied a deployment from another region, but could not save it or remove its predecessor", "namespace", h.store.namespace, "error", err)
 	}
 }

@@ -2,8 +2,11 @@ package deploy
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -67,19 +70,40 @@ func (d disk) artifact(sum string) []byte {
 	return code
 }
 
+// hasArtifact reports whether the disk has an intact copy, without holding it in memory.
+func (d disk) hasArtifact(sum string) bool {
+	f, err := os.Open(filepath.Join(d.dir, sum+artifactSuffix))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	digest := sha256.New()
+	_, err = io.Copy(digest, f)
+	return err == nil && hex.EncodeToString(digest.Sum(nil)) == sum
+}
+
+// fetchArtifact copies a deployment's code from Redis in pieces, unless it has none, there is no directory,
+// or the disk has it.
+func (d disk) fetchArtifact(ctx context.Context, from store, deployment Deployment) error {
+	if d.dir == "" || deployment.SHA256 == "" || d.hasArtifact(deployment.SHA256) {
+		return nil
+	}
+	return records.StreamFile(d.dir, deployment.SHA256+artifactSuffix, func(w io.Writer) error { return from.downloadTo(ctx, w, deployment) })
+}
+
 // saveArtifact stores code with the given checksum, unless the disk has it.
 func (d disk) saveArtifact(sum string, code []byte) error {
 	if d.dir == "" {
 		return errNoDirectory
 	}
-	if d.artifact(sum) != nil {
+	if d.hasArtifact(sum) {
 		return nil
 	}
 	return records.WriteFile(d.dir, sum+artifactSuffix, code)
 }
 
-// save stores r with its live artifact, which may be nil, and removes artifacts that left the history.
-func (d disk) save(r record, code []byte) error {
+// save stores r, and removes artifacts that left the history.
+func (d disk) save(r record) error {
 	if d.dir == "" {
 		return errNoDirectory
 	}
@@ -87,9 +111,6 @@ func (d disk) save(r record, code []byte) error {
 		return nil // another instance that shares the directory is ahead
 	}
 	var errs []error
-	if code != nil {
-		errs = append(errs, d.saveArtifact(r.live().SHA256, code))
-	}
 	if text := d.signer.encode(r); text != d.text() { // most saves follow an opening or a reload
 		errs = append(errs, records.WriteFile(d.dir, recordFile, []byte(text)))
 	}

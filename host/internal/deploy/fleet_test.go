@@ -152,7 +152,12 @@ func (i *instance) Check(_ context.Context, r Release, _ trial.Check) (trial.Rep
 	return trial.Report{}, nil
 }
 
-func (i *instance) Activate(_ context.Context, r Release) error {
+func (i *instance) Activate(ctx context.Context, r Release) error {
+	if r.Stored != nil {
+		if _, err := r.Stored.Read(ctx); err != nil {
+			return err
+		}
+	}
 	if i.broken.Load() {
 		return errors.New("out of memory")
 	}

@@ -41,6 +41,7 @@ type Follower struct {
 
 	// Used only in the namespace's turn.
 	saved   savedCopy
+	lacking uint64  // the last revision whose code it has asked the other instances for
 	resting bool    // the last report said so
 	noted   *uint64 // the revision in Redis of which the manager's watcher was told last
 
@@ -120,23 +121,7 @@ func (f *Follower) Resolve(ctx context.Context) Release {
 		}
 		return Release{Err: unknownVersion(err)}
 	}
-	f.awaitMemory(ctx, r.live().Bytes)
 	return f.release(ctx, r)
-}
-
-// awaitMemory paces the reading of large code, because hits can open many namespaces at once. The wait is short, and
-// the code is read in any case, because the tenant's other openings and its invalidations wait too.
-func (f *Follower) awaitMemory(ctx context.Context, bytes int) {
-	const large, maxWait, untilMeasured = 1 << 20, 900 * time.Millisecond, time.Second
-	if bytes < large {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, maxWait)
-	defer cancel()
-	var code loadmem.Reservation
-	if code.Grow(ctx, f.memory, int64(bytes)) == nil {
-		time.AfterFunc(untilMeasured, code.Release)
-	}
 }
 
 // historyBytes limits a namespace's stored code. Artifacts are never evicted and a tenant cannot
@@ -273,35 +258,6 @@ func (f *Follower) refresh(ctx context.Context) error {
 		f.wake(urgent)
 	}
 	return err
-}
-
-func (f *Follower) localArtifact(d Deployment) []byte {
-	if running := f.runtime.Running(); running.SHA256 == d.SHA256 && running.Code != nil {
-		return running.Code
-	}
-	return f.settings.Load().disk.artifact(d.SHA256)
-}
-
-// release returns the live version of r with its code.
-func (f *Follower) release(ctx context.Context, r record) Release {
-	release := Release{Deployment: r.live(), Generation: r.Generation}
-	release.Code, release.Err = f.artifact(ctx, release.Deployment)
-	return release
-}
-
-// artifact returns nil for the configured loader.
-func (f *Follower) artifact(ctx context.Context, d Deployment) ([]byte, error) {
-	if d.SHA256 == "" {
-		return nil, nil
-	}
-	if code := f.localArtifact(d); code != nil {
-		return code, nil
-	}
-	code, err := f.store.download(ctx, d)
-	if _, ofRedis := errors.AsType[*l1.Error](err); ofRedis {
-		return nil, &UnavailableError{err}
-	}
-	return code, err
 }
 
 // instance is this instance's report.

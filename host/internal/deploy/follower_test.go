@@ -2,9 +2,7 @@ package deploy
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -13,7 +11,6 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/host/internal/fleet/roster"
-	"github.com/cocache/cocache/loaders/loadmem"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -54,33 +51,6 @@ func TestCloseWaitsBrieflyForTheWithdrawal(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestLargeCodeWaitsBrieflyForMemory(t *testing.T) {
-	inFleet(t, func(t *testing.T, f fleet) {
-		name, code, errShort := tenantNamespace(0), strings.Repeat("x", 1<<20), errors.New("no memory")
-		f.startHost(1).deploy(name, code)
-		h := f.startHost(0)
-		h.memory = loadmem.New(1 << 30)
-		defer h.memory.Close()
-		h.memory.SetCeiling(loadmem.Ceiling{Bytes: 8 << 20, Err: errShort, Warn: func(string, int64) {}})
-		other, err := h.memory.Claim(t.Context(), loadmem.Options{}, loadmem.Size{Mapped: 8 << 20})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ns, _ := h.Namespace(t.Context(), name)
-		expectWait := func(least, most time.Duration) {
-			began := time.Now()
-			r := h.NewFollower(h.cfg, ns, &instance{}).Resolve(t.Context())
-			if waited := time.Since(began); r.Err != nil || string(r.Code) != code || waited < least || waited > most {
-				t.Errorf("%d bytes after %v, and the error %v; want a wait of %v to %v", len(r.Code), waited, r.Err, least, most)
-			}
-		}
-		expectWait(time.Second/2, time.Second)
-		time.AfterFunc(100*time.Millisecond, other.Remove)
-		expectWait(100*time.Millisecond, 200*time.Millisecond)
-		expectWait(0, 0)
-	})
 }
 
 // countedReads counts the reads of one namespace's record.

@@ -42,7 +42,8 @@ const (
 type Release struct {
 	Deployment
 	Generation uint64
-	Code       []byte // nil if SHA256 is empty, or if Err is set
+	Code       []byte      // nil if SHA256 is empty, or if Stored or Err is set
+	Stored     *StoredCode // takes the place of Code in what a tenant's namespace runs
 	// Err is why the deployed code is unavailable. The namespace must then fail its loads
 	// instead of running the configured loader.
 	Err error

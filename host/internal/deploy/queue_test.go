@@ -90,7 +90,7 @@ func (l *compilingLoader) compile(ctx context.Context, r Release) error {
 	defer release()
 	l.compiling.Add(1)
 	defer l.compiling.Add(-1)
-	if string(r.Code) == "slow" {
+	if codeOf(ctx, r) == "slow" {
 		<-ctx.Done()
 	}
 	return ctx.Err()
@@ -132,7 +132,7 @@ func TestSlowCompilationsDelayNeitherReportsNorOtherTenants(t *testing.T) {
 			}
 			go func() { _, _ = b.Deploy(t.Context(), Request{Namespace: other}, config.Wasm, []byte("quick")) }()
 			synctest.Wait()
-			if follower, _ := b.follower(other); string(follower.runtime.Running().Code) != "quick" {
+			if follower, _ := b.follower(other); codeOf(t.Context(), follower.runtime.Running()) != "quick" {
 				t.Errorf("slow at upload = %v: another tenant's deployment waits", slowAtUpload)
 			}
 		})

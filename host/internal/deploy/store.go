@@ -1,13 +1,16 @@
 package deploy
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"io"
 	"slices"
 	"strconv"
 	"time"
 
-	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -101,27 +104,39 @@ func (s store) deleteUnused(ctx context.Context, old, next record) (err error) {
 	return err
 }
 
-// download returns the artifact of d if it matches the checksum. It deletes a damaged one, so
-// that an instance with a good copy restores it.
+// download returns the artifact of d if it matches the checksum.
 func (s store) download(ctx context.Context, d Deployment) ([]byte, error) {
-	code := make([]byte, 0, d.Bytes)
+	code := bytes.NewBuffer(make([]byte, 0, d.Bytes))
+	if err := s.downloadTo(ctx, code, d); err != nil {
+		return nil, err
+	}
+	return code.Bytes(), nil
+}
+
+// downloadTo writes the artifact of d to w. After an error, the caller must discard what was written.
+// It deletes a damaged artifact, so that an instance with a good copy restores it.
+func (s store) downloadTo(ctx context.Context, w io.Writer, d Deployment) error {
+	digest, exists := sha256.New(), false
 	for at := 0; at < d.Bytes; at += chunkBytes {
 		reply, err := s.redis.Eval(ctx, chunkScript, s.artifactKey(d.SHA256), strconv.Itoa(at), strconv.Itoa(min(at+chunkBytes, d.Bytes)-1))
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if len(reply) == 0 || reply[0] == "" {
 			break
 		}
-		code = append(code, reply[0]...)
-	}
-	if files.Sum(code) == d.SHA256 {
-		return code, nil
-	}
-	if len(code) > 0 {
-		if err := s.deleteArtifact(ctx, d.SHA256); err != nil {
-			return nil, err
+		exists = true
+		if _, err := io.WriteString(io.MultiWriter(w, digest), reply[0]); err != nil {
+			return err
 		}
 	}
-	return nil, errNoArtifact
+	if hex.EncodeToString(digest.Sum(nil)) == d.SHA256 {
+		return nil
+	}
+	if exists {
+		if err := s.deleteArtifact(ctx, d.SHA256); err != nil {
+			return err
+		}
+	}
+	return errNoArtifact
 }

@@ -101,7 +101,7 @@ func (h *History) SetAside(ctx context.Context) error {
 		next := h.record.replaced(nil, h.record.History)
 		swapped, err := h.store.swapRecord(ctx, h.stored, h.disk.signer.encode(next))
 		if swapped {
-			_ = h.disk.save(next, nil) // the follower tries again, and logs a failure
+			_ = h.disk.save(next) // the follower tries again, and logs a failure
 			return nil
 		}
 		if err == nil {

@@ -4,6 +4,7 @@ package deploy
 // The queue runs these functions, so only one of them uses a namespace's disk copy at a time.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,10 +52,9 @@ func (m *Manager) syncClosed(ctx context.Context, definitions Definitions, names
 	f := m.NewFollower(definitions.Config(), ns, closedRuntime{})
 	onDisk := f.known()
 	stored, err := f.read(ctx)
-	if r := f.known(); r.Revision > onDisk.Revision {
-		if release := f.release(ctx, r); release.Err == nil { // otherwise the older copy is of more use
-			f.save(r, release)
-		}
+	// Without the code of the newer record, the older copy is of more use.
+	if r := f.known(); r.Revision > onDisk.Revision && f.settings.Load().disk.fetchArtifact(ctx, f.store, r.live()) == nil {
+		f.save(ctx, r, nil)
 	}
 	return f.restore(ctx, stored, err)
 }
@@ -119,17 +119,30 @@ func (f *Follower) isSaved(r record) bool {
 	return r.Revision == 0 || f.saved == savedCopy{r.Revision, f.settings.Load()}
 }
 
-// save writes r and the code of its release to the disk. The next sync repeats what fails or is missing.
-func (f *Follower) save(r record, release Release) {
+// save writes r and its live code to the disk. code may be nil. The next sync repeats what fails or is missing.
+func (f *Follower) save(ctx context.Context, r record, code []byte) {
 	if f.isSaved(r) {
 		return
 	}
 	settings := f.settings.Load()
-	err := settings.disk.save(r, release.Code)
+	if code == nil {
+		code = f.runningCode(r.live())
+	}
+	var err error
+	if code == nil {
+		err = settings.disk.fetchArtifact(ctx, f.store, r.live())
+	} else {
+		err = settings.disk.saveArtifact(r.live().SHA256, code)
+	}
+	if errors.Is(err, errNoArtifact) && f.lacking != r.Revision { // only once, because asking causes the next sync
+		f.lacking = r.Revision
+		f.askForRepair(ctx)
+	}
+	err = cmp.Or(err, settings.disk.save(r))
 	if err != nil && f.diskNotice.Due() {
 		f.log.Warn("cannot keep a disk copy of the deployment; it is lost if Redis loses its data while all instances restart", "error", err)
 	}
-	if release.Err == nil && (err == nil || errors.Is(err, errNoDirectory)) {
+	if err == nil || errors.Is(err, errNoDirectory) {
 		f.saved = savedCopy{r.Revision, settings}
 	}
 }

@@ -106,7 +106,15 @@ func (h *host) deploy(name, code string) {
 	}
 }
 
-func (h *host) code(name string) string { return string(h.loaders[name].Running().Code) }
+func (h *host) code(name string) string { return codeOf(h.fleet.Context(), h.loaders[name].Running()) }
+
+// codeOf returns what a first load would run, or "".
+func codeOf(ctx context.Context, r Release) string {
+	if r.Stored != nil {
+		r.Code, _ = r.Stored.Read(ctx)
+	}
+	return string(r.Code)
+}
 
 // listed returns the number of instances in the rollout of a namespace.
 func (h *host) listed(name string) int {
@@ -121,7 +129,7 @@ func (h *host) listed(name string) int {
 // codeInRedis returns what an instance without a disk copy would run.
 func (f fleet) codeInRedis(name string, changes ...func(*config.Config)) string {
 	changes = append(changes, func(c *config.Config) { c.Namespaces[0].Name = name })
-	return string(f.prepare(changes...).own.Resolve(f.Context()).Code)
+	return codeOf(f.Context(), f.prepare(changes...).own.Resolve(f.Context()))
 }
 
 // lose deletes the keys of one namespace, like the loss of one server of a cluster.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,6 +17,14 @@ const TempPrefix = ".write-"
 // WriteFile replaces a file atomically and durably, and creates its directory if necessary. It also
 // removes the temporary files that a crash has left there.
 func WriteFile(dir, name string, content []byte) error {
+	return StreamFile(dir, name, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+}
+
+// StreamFile is WriteFile for content that write produces in pieces. If write fails, the file is unchanged.
+func StreamFile(dir, name string, write func(io.Writer) error) error {
 	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
@@ -25,8 +34,10 @@ func WriteFile(dir, name string, content []byte) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
-	_, err = f.Write(content)
-	err = errors.Join(err, f.Sync(), f.Close())
+	if err = write(f); err == nil {
+		err = f.Sync()
+	}
+	err = errors.Join(err, f.Close())
 	if err == nil {
 		err = os.Rename(f.Name(), filepath.Join(dir, name))
 	}

@@ -31,14 +31,27 @@ func (o *Opener) OpenDeployed(ctx context.Context, ns config.Namespace, limits c
 		return nil, err
 	}
 	defer release()
+	if ns, err = withSource(ctx, ns); err != nil {
+		return nil, err
+	}
 	// A script is compiled by its workers.
 	return o.open(ctx, ns, opening{modules: o.modules, dryRun: dryRun, compileTimeout: limits.CompileTimeout})
+}
+
+// withSource returns a namespace whose loader has its code in memory. The caller holds a turn, which bounds
+// the code that has been read and not yet measured.
+func withSource(ctx context.Context, ns config.Namespace) (_ config.Namespace, err error) {
+	if read := ns.Code().ReadSource; read != nil {
+		ns.Loader = new(*ns.Loader)
+		ns.Loader.Source, err = read(ctx)
+	}
+	return ns, err
 }
 
 // compileAndOpen lets a child process compile the code before this process looks at it.
 func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits config.Deploy, compilers *wait.FairSemaphore, how opening) (*Source, error) {
 	l := ns.Code()
-	job := compiler.Job{Name: l.Name, Code: l.Source, Wasm: l.Engine == config.Wasm, ABI: l.ABI, Entry: l.Entry}
+	job := compiler.Job{Name: l.Name, Wasm: l.Engine == config.Wasm, ABI: l.ABI, Entry: l.Entry}
 	if job.Wasm {
 		var release func()
 		job.CacheDir, release = o.uploadCache.acquire(ns.Name, l.SHA256, how.dryRun)
@@ -49,6 +62,10 @@ func (o *Opener) compileAndOpen(ctx context.Context, ns config.Namespace, limits
 		return nil, err
 	}
 	defer freeSlot()
+	if ns, err = withSource(ctx, ns); err != nil {
+		return nil, err
+	}
+	job.Code = ns.Code().Source
 	cpu := cpuSettingsOf(ns).account(o.resources.CPU, o.resources.Of(ns).Turns, how.check)
 	var peak atomic.Int64
 	err = compiler.Compile(ctx, o.worker, job, compiler.Limits{

@@ -41,7 +41,7 @@ func (s *Source) runs(ns config.Namespace) bool {
 	if s == nil || ns.Code().Engine == config.Process && ns.Code().SHA256 == "" {
 		return false
 	}
-	return reflect.DeepEqual(Spec(s.of), Spec(ns)) && cpuSettingsOf(s.of) == cpuSettingsOf(ns) && s.of.Tenant == ns.Tenant &&
+	return reflect.DeepEqual(comparableSpec(s.of), comparableSpec(ns)) && cpuSettingsOf(s.of) == cpuSettingsOf(ns) && s.of.Tenant == ns.Tenant &&
 		slices.Equal(s.of.Code().AllowNamespaces, ns.Code().AllowNamespaces)
 }
 

@@ -48,6 +48,15 @@ func Spec(ns config.Namespace) loaders.Spec {
 	return s
 }
 
+// comparableSpec is Spec without uploaded code, which its checksum identifies whether or not it has been read.
+func comparableSpec(ns config.Namespace) loaders.Spec {
+	s := Spec(ns)
+	if ns.Code().Uploaded {
+		s.Source = nil
+	}
+	return s
+}
+
 // unreadableSecrets returns the error for each configured secret that the loader's code cannot read.
 func unreadableSecrets(l *config.Loader) map[string]string {
 	const notExposed = "secret %[1]s is not exposed; set expose: true in loader.secrets.%[1]s, or send its placeholder"

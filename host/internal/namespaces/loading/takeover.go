@@ -108,7 +108,7 @@ func (s *Source) EnforceGrants() error {
 }
 
 func onlyRaisesLimits(old, next config.Namespace) bool {
-	a, b := Spec(old), Spec(next)
+	a, b := comparableSpec(old), comparableSpec(next)
 	was, limits := reflect.ValueOf(a.Limits), reflect.ValueOf(b.Limits)
 	for i := range was.NumField() {
 		if was.Field(i).Int() > limits.Field(i).Int() {

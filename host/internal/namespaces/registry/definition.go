@@ -45,6 +45,8 @@ func (d definition) effective() config.Namespace {
 	ns.Loader = new(*ns.Loader)
 	if d.release.Code != nil {
 		ns.Loader = ns.Loader.WithCode(d.release.Engine, d.release.Code)
+	} else if d.release.Stored != nil {
+		ns.Loader = ns.Loader.WithStoredCode(d.release.Engine, d.release.SHA256, d.release.Stored.Read)
 	}
 	ns.Loader.Version = d.release.Version
 	ns.Loader.Generation += d.release.Generation // a tenant's definition can raise it too

@@ -130,9 +130,19 @@ func (*engine) Check(context.Context, deploy.Release, trial.Check) (trial.Report
 	return trial.Report{}, nil
 }
 
-func (e *engine) Activate(_ context.Context, r deploy.Release) error {
-	e.release.Store(&r)
-	return nil
+func (e *engine) Activate(ctx context.Context, r deploy.Release) error {
+	if r = withCode(ctx, r); r.Err == nil {
+		e.release.Store(&r)
+	}
+	return r.Err
+}
+
+// withCode reads a tenant's code, as the start of its loader does.
+func withCode(ctx context.Context, r deploy.Release) deploy.Release {
+	if r.Stored != nil {
+		r.Code, r.Err = r.Stored.Read(ctx)
+	}
+	return r
 }
 
 func (*engine) StartError() error { return nil }
@@ -167,7 +177,7 @@ func (i *instance) follow(cfg *config.Config, ns config.Namespace) *engine {
 	e := new(engine)
 	e.release.Store(new(deploy.Release))
 	e.follower = i.deployments.NewFollower(cfg, ns, e)
-	e.release.Store(new(e.follower.Resolve(i.serving)))
+	e.release.Store(new(withCode(i.serving, e.follower.Resolve(i.serving))))
 	e.follower.Start()
 	return e
 }
