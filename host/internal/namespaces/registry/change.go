@@ -72,11 +72,16 @@ type update struct {
 // Apply makes cfg the active configuration, or changes nothing. The caller has checked that it
 // changes no field that needs a restart, such as a namespace's type.
 func (r *Registry) Apply(ctx context.Context, cfg *config.Config) error {
+	return r.apply(ctx, cfg, r.plan)
+}
+
+// apply takes all steps of the change that plan returns for cfg.
+func (r *Registry) apply(ctx context.Context, cfg *config.Config, plan func(context.Context, *config.Config) *change) error {
 	if err := r.lock(ctx); err != nil {
 		return err
 	}
 	defer r.unlock()
-	c := r.plan(ctx, cfg)
+	c := plan(ctx, cfg)
 	if err := c.openLoaders(ctx, false); err != nil {
 		return err
 	}
@@ -165,14 +170,26 @@ func (e *entry) fitLoader(ctx context.Context) {
 	}
 }
 
-// plan is step 1 for a configuration. It skips the namespaces that are unchanged (rule 2).
+// plan is step 1 for a configuration.
 func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
+	c, wanted := r.planUpdates(ctx, cfg), make(map[string]bool, len(cfg.Namespaces))
+	for _, ns := range cfg.Namespaces {
+		wanted[ns.Name] = true
+	}
+	for e := range r.all() {
+		if !wanted[e.name] {
+			c.removals = append(c.removals, e)
+		}
+	}
+	return c
+}
+
+// planUpdates is plan without the removals. It skips the namespaces that are unchanged (rule 2).
+func (r *Registry) planUpdates(ctx context.Context, cfg *config.Config) *change {
 	active := r.View()
 	c := &change{registry: r, view: &View{Generation: active.Generation + 1, Since: time.Now(), Config: cfg, registry: r}, added: map[string]*entry{}}
-	wanted := make(map[string]bool, len(cfg.Namespaces))
 	var deployable []*update
 	for i, ns := range cfg.Namespaces {
-		wanted[ns.Name] = true
 		e, d := r.find(ns.Name), define(cfg, ns)
 		if e == nil {
 			e = r.newEntry(ns, c.view.Generation)
@@ -183,11 +200,6 @@ func (r *Registry) plan(ctx context.Context, cfg *config.Config) *change {
 		u := &update{entry: e, base: e.active(), definition: d, eager: i < eagerNamespaces && !r.onDemand}
 		if c.updates = append(c.updates, u); ns.Deployable() {
 			deployable = append(deployable, u)
-		}
-	}
-	for e := range r.all() {
-		if !wanted[e.name] {
-			c.removals = append(c.removals, e)
 		}
 	}
 	_ = wait.All(deployable, func(u *update) error { u.resolveRelease(ctx, cfg); return nil })

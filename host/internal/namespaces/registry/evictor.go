@@ -96,14 +96,19 @@ func (v *evictor) evict(shortage, limit, most int64) int64 {
 	var idle []candidate
 	var total, code int64
 	for t := range v.tenants.all() {
-		open := t.published.Load()
-		for local, e := range open.byName {
+		inputs := map[string]bool{}
+		for _, e := range t.entries() {
+			for _, local := range e.active().definition.inputNames() {
+				inputs[local] = true
+			}
+		}
+		for local, e := range t.entries() {
 			if e.evicted.Load() {
 				continue
 			}
 			c := candidate{t, e, e.idleTime(), e.codeBytes()}
 			total, code = total+namespaceBytes+c.code, code+c.code
-			if !slices.Contains(open.inputs, local) && e.evictable() {
+			if !inputs[local] && e.evictable() {
 				idle = append(idle, c)
 			}
 		}
@@ -129,13 +134,13 @@ func (v *evictor) evict(shortage, limit, most int64) int64 {
 	return closed
 }
 
-// codeBytes estimates the memory of the namespace's module. Until that is opened, only its file takes any.
+// codeBytes estimates the memory of the namespace's module. Until that is opened, only its file can take any.
 func (e *entry) codeBytes() int64 {
 	v := e.current.Load()
 	if v == nil || v.source == nil || v.config.Code().Engine != config.Wasm {
 		return 0
 	}
-	file := int64(len(v.config.Code().Source))
+	file := int64(len(v.config.Code().Source) + len(v.definition.release.Stored.InMemory()))
 	if v.source.Deferred() {
 		return file
 	}

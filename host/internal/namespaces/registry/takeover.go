@@ -91,7 +91,7 @@ func (e *entry) confirmRecords(ctx context.Context) bool {
 }
 
 // isBehind reports whether the tenant has a change that its open namespaces lack.
-func (t *openTenant) isBehind() bool { return t.published.Load().revision != t.revision.Load() }
+func (t *openTenant) isBehind() bool { return t.published.Load() != t.revision.Load() }
 
 // UnstartedLoaders returns the tenants of which this instance does not run the latest loaders. Each has
 // the error of a loader that cannot start, or nil while it is still being changed.
@@ -107,11 +107,11 @@ func (r *Registry) UnstartedLoaders() map[string]error {
 
 // startState returns the error of the first namespace, in the order of their names, whose loader cannot start.
 func (t *openTenant) startState() (pending bool, failure error) {
-	if t.isBehind() {
-		return len(t.entries()) > 0, nil
-	}
-	failed := ""
+	isBehind, failed := t.isBehind(), ""
 	for name, e := range t.entries() {
+		if isBehind {
+			return true, nil
+		}
 		takingOver, err := e.active().source.StartState()
 		pending = pending || takingOver
 		if err != nil && (failure == nil || name < failed) {

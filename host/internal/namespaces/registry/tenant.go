@@ -1,7 +1,7 @@
 package registry
 
 // This file decides which namespaces of one tenant are open. The tenant has a Registry of its own,
-// whose configuration lists exactly those. Opening, changing and closing are therefore ordinary
+// which has exactly those. Opening, changing and closing are therefore ordinary
 // changes, which keep the five rules and share no lock with another tenant or with a reload.
 
 import (
@@ -9,12 +9,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 	"github.com/cocache/cocache/internal/wait"
@@ -44,11 +47,14 @@ type openTenant struct {
 	done    chan struct{} // closed when it accepts no more tasks
 
 	revision  atomic.Uint64 // counts changes of the definition and reloads
-	published atomic.Pointer[openEntries]
+	published atomic.Uint64 // the revision that the open namespaces have
+	byLocal   sync.Map      // *entry by local name; written by the goroutine before it publishes a revision
 
 	generations atomic.Pointer[map[string]int64] // see catalog.Tenant; set before a namespace is opened
 
 	// The rest belongs to the goroutine.
+	opened      int    // the size of byLocal
+	enforced    string // the grants of the open namespaces
 	applied     uint64 // the revision that the fields below are from
 	defined     definitions
 	offline     map[string]error // the namespaces whose definitions are no longer valid
@@ -57,14 +63,6 @@ type openTenant struct {
 	idleTimeout time.Duration
 	err         error // why there is no definition
 	failedAt    time.Time
-}
-
-// openEntries are a tenant's open namespaces by local name, as of one revision.
-type openEntries struct {
-	revision uint64
-	grants   string
-	byName   map[string]*entry
-	inputs   []string // those that another one reads
 }
 
 func (r *Registry) newOpenTenant(name string) *openTenant {
@@ -78,17 +76,15 @@ func (r *Registry) newOpenTenant(name string) *openTenant {
 	// An entry in Redis may depend on a namespace that is no longer an input, and so is not kept open.
 	t.registry.group.RequireOpenInputs()
 	t.revision.Store(1)
-	t.published.Store(&openEntries{})
 	return t
 }
 
 // current returns a namespace if it is open under the latest definition, or else nil.
 func (t *openTenant) current(name nsname.Name) *entry {
-	open := t.published.Load()
-	if open.revision != t.revision.Load() {
+	if t.isBehind() {
 		return nil
 	}
-	if e := open.byName[name.Local]; e != nil && !e.isRemoved() && (name.ID == "" || name.ID == e.id.ID) {
+	if e := t.find(name.Local); e != nil && !e.isRemoved() && (name.ID == "" || name.ID == e.id.ID) {
 		return e
 	}
 	return nil
@@ -138,7 +134,7 @@ func (t *openTenant) run(ctx context.Context) error {
 			checked = time.Now()
 		case <-ctx.Done():
 		}
-		if len(t.entries()) == 0 && len(t.registry.removed.all()) == 0 {
+		if t.opened == 0 && len(t.registry.removed.all()) == 0 {
 			break
 		}
 	}
@@ -148,7 +144,19 @@ func (t *openTenant) run(ctx context.Context) error {
 	return t.registry.Close()
 }
 
-func (t *openTenant) entries() map[string]*entry { return t.published.Load().byName }
+// find returns nil unless the namespace is open.
+func (t *openTenant) find(local string) *entry {
+	found, _ := t.byLocal.Load(local)
+	e, _ := found.(*entry)
+	return e
+}
+
+// entries yields the open namespaces with their local names.
+func (t *openTenant) entries() iter.Seq2[string, *entry] {
+	return func(yield func(string, *entry) bool) {
+		t.byLocal.Range(func(local, e any) bool { return yield(local.(string), e.(*entry)) })
+	}
+}
 
 // open returns a namespace. If that is closed, it is opened together with its inputs.
 func (t *openTenant) open(ctx context.Context, name nsname.Name) (*entry, error) {
@@ -162,12 +170,12 @@ func (t *openTenant) open(ctx context.Context, name nsname.Name) (*entry, error)
 	if _, ok := t.defined[name.Local]; !ok || name.ID != "" && name.ID != t.id {
 		return nil, errNoNamespace
 	}
-	if t.entries()[name.Local] == nil {
-		if err := t.keepOpen(ctx, append(slices.Collect(maps.Keys(t.entries())), name.Local)); err != nil {
+	if t.find(name.Local) == nil { // the others are not looked at, or each opening would take longer than the last
+		if err := t.apply(ctx, []string{name.Local}, t.registry.planUpdates); err != nil {
 			return nil, err
 		}
 	}
-	return t.entries()[name.Local], nil
+	return t.find(name.Local), nil
 }
 
 // update reads the definition if it may have changed, and applies it to the open namespaces. It
@@ -227,7 +235,7 @@ func (t *openTenant) readDefinition() {
 func (t *openTenant) canReplace(name string) bool {
 	needed, ok := t.defined.withInputs(name)
 	for local, ns := range needed {
-		if e := t.entries()[local]; e == nil || e.name != ns.Name || e.kind != ns.Policy.Type || e.codec != ns.Policy.Codec {
+		if e := t.find(local); e == nil || e.name != ns.Name || e.kind != ns.Policy.Type || e.codec != ns.Policy.Codec {
 			return false
 		}
 	}
@@ -250,14 +258,37 @@ func (t *openTenant) closeUnless(ctx context.Context, keep func(*entry) bool) {
 			kept = append(kept, name)
 		}
 	}
-	if len(kept) < len(t.entries()) {
+	if len(kept) < t.opened {
 		_ = t.keepOpen(ctx, kept) // a change that only removes fails only during the shutdown
 	}
 }
 
-// keepOpen makes the named namespaces and their inputs the open ones. An input must be open for
-// its dependents to notice that a deployment has invalidated it (I24).
+// keepOpen makes the named namespaces and their inputs the open ones, under the latest definition.
 func (t *openTenant) keepOpen(ctx context.Context, names []string) error {
+	if err := t.apply(ctx, names, t.registry.plan); err != nil {
+		return err
+	}
+	for local, e := range t.entries() {
+		if e.isRemoved() {
+			t.byLocal.Delete(local)
+			t.countOpened(-1)
+		} else if t.enforced != t.grants {
+			_ = e.active().source.EnforceGrants() // the loader gets no more calls, even if closing it fails
+		}
+	}
+	t.enforced = t.grants
+	t.published.Store(t.applied)
+	return nil
+}
+
+func (t *openTenant) countOpened(delta int) {
+	t.opened += delta
+	t.service.tenants.open.Add(int64(delta))
+}
+
+// apply makes the change that plan returns for the named namespaces and their inputs. An input must
+// be open for its dependents to notice that a deployment has invalidated it (I24).
+func (t *openTenant) apply(ctx context.Context, names []string, plan func(context.Context, *config.Config) *change) error {
 	wanted, ok := t.defined.withInputs(names...)
 	if !ok {
 		return fmt.Errorf("a namespace of tenant %s reads one that the tenant does not have", t.name)
@@ -269,19 +300,14 @@ func (t *openTenant) keepOpen(ctx context.Context, names []string) error {
 			opened(ns)
 		}
 	}
-	if err := t.registry.Apply(ctx, cfg); err != nil {
+	if err := t.registry.apply(ctx, cfg, plan); err != nil {
 		return err
 	}
-	open := &openEntries{revision: t.applied, grants: t.grants, byName: map[string]*entry{}}
-	for e := range t.registry.all() {
-		if open.grants != t.published.Load().grants {
-			_ = e.active().source.EnforceGrants() // the loader gets no more calls, even if closing it fails
+	for local, ns := range wanted {
+		if _, wasOpen := t.byLocal.Swap(local, t.registry.find(ns.Name)); !wasOpen {
+			t.countOpened(1)
 		}
-		open.byName[e.id.Local] = e
-		open.inputs = append(open.inputs, e.active().definition.inputNames()...)
 	}
-	t.service.tenants.open.Add(int64(len(open.byName) - len(t.entries())))
-	t.published.Store(open)
 	return nil
 }
 
