@@ -10,7 +10,6 @@ import (
 
 	"github.com/cocache/cocache/loaders/internal/guestresult"
 	"github.com/cocache/cocache/loaders/js/internal/encode"
-	"github.com/cocache/cocache/loaders/js/internal/web"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/dop251/goja"
 )
@@ -64,7 +63,7 @@ func (r *run) answerOf(o *goja.Object) (*answerObject, bool) {
 
 func (r *run) value(c goja.FunctionCall) goja.Value {
 	r.wrapped, _ = c.Argument(0).(*goja.Object)
-	if response := c.Argument(0); web.IsResponse(response) {
+	if response := c.Argument(0); r.realm.IsResponse(response) {
 		o := r.options("ctx.value", c.Argument(1), valueOptions)
 		if o != nil && member(o, "contentType") != nil {
 			panic(r.rt.NewTypeError("ctx.value: contentType does not apply to a Response; set its Content-Type header"))

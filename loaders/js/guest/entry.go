@@ -6,7 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/loaders/js/internal/encode"
-	"github.com/cocache/cocache/loaders/js/internal/web"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/dop251/goja"
 )
@@ -201,7 +200,7 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 		encoded    []byte
 	}
 	err := r.guarded(func() (err error) {
-		if found.isResponse = web.IsResponse(v); !found.isResponse {
+		if found.isResponse = r.realm.IsResponse(v); !found.isResponse {
 			found.encoded, err = r.vs.Encode(v, r.script.Codec)
 		}
 		return err

@@ -12,7 +12,6 @@ import (
 	"github.com/cocache/cocache/internal/lazy"
 	"github.com/cocache/cocache/loaders/httploader"
 	"github.com/cocache/cocache/loaders/js/internal/encode"
-	"github.com/cocache/cocache/loaders/js/internal/web"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -42,7 +41,7 @@ func (r *run) handle(e entry, key string) (_ loader.Outcome, err error) {
 	}
 	var args []goja.Value
 	err = r.guarded(func() error {
-		request := r.realm.IncomingRequest(target, r.requestHeaders(), r.missingHeaderWatcher())
+		request := r.realm.IncomingRequest(target, r.call.Headers, r.missingHeaderWatcher())
 		if request == nil {
 			return &loader.Error{Kind: loader.BadKey, Message: "the request's host is not valid in a URL"}
 		}
@@ -73,7 +72,7 @@ func (r *run) handlerOutcome(v goja.Value) loader.Outcome {
 		}
 	}
 	err := r.guarded(func() error {
-		if !web.IsResponse(v) {
+		if !r.realm.IsResponse(v) {
 			return loader.Failf("fetch returned %s; it must return a Response", encode.Describe(v))
 		}
 		return nil
@@ -82,19 +81,6 @@ func (r *run) handlerOutcome(v goja.Value) loader.Outcome {
 		return loader.Outcome{Err: err}
 	}
 	return r.respond(v, loader.Result{}, true)
-}
-
-// requestHeaders has one character for each byte, as the Fetch Standard requires.
-func (r *run) requestHeaders() goja.Value {
-	headers := make(map[string]string, len(r.call.Headers))
-	for name, value := range r.call.Headers {
-		chars := make([]rune, len(value))
-		for i := range len(value) {
-			chars[i] = rune(value[i])
-		}
-		headers[name] = string(chars)
-	}
-	return r.newTexts(headers)
 }
 
 // newEnv returns an ordinary object, because frameworks add to it.

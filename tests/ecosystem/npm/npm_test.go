@@ -35,7 +35,22 @@ func TestWebAPIs(t *testing.T) {
 	forEachLoader(t, prereq.Node(t), "testdata/apis/*.js", compareCases)
 }
 
-// TestNodeModules does the same with Node's own modules and globals.
+// TestFreshClasses gives each case a runtime of its own, in which no earlier case has completed a class.
+func TestFreshClasses(t *testing.T) {
+	node, base := prereq.Node(t), startOrigin(t)
+	script, _, err := guest.Bundle("testdata/classes.js", "bundle.mjs", false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := openLoader(t, script, base)
+	for name, want := range decodeCases(t, runInNode(t, node, script, base)) {
+		if got := decodeCases(t, load(t, l, name)); len(got) != 1 || !bytes.Equal(got[name], want) {
+			t.Errorf("%s:\ncocache: %s\nNode.js: %s", name, got, want)
+		}
+	}
+}
+
+// TestNodeModules does the same as TestWebAPIs with Node's own modules and globals.
 func TestNodeModules(t *testing.T) {
 	forEachLoader(t, prereq.Node(t), "testdata/node/*.js", compareCases)
 }
@@ -78,7 +93,7 @@ func forEachLoader(t *testing.T, node, pattern string, compare func(t *testing.T
 				t.Fatal(err)
 			}
 			want := runInNode(t, node, script, base)
-			compare(t, runAsLoader(t, script, base), want)
+			compare(t, load(t, openLoader(t, script, base), "k"), want)
 		})
 	}
 }
@@ -97,7 +112,7 @@ func runInNode(t *testing.T, node string, script []byte, base string) []byte {
 	return out
 }
 
-func runAsLoader(t *testing.T, script []byte, base string) []byte {
+func openLoader(t *testing.T, script []byte, base string) js.Loader {
 	fetcher, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: []string{base}, Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, MaxRequests: 100,
 	})
@@ -113,7 +128,11 @@ func runAsLoader(t *testing.T, script []byte, base string) []byte {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	result, err := l.Load(t.Context(), loader.Request{Key: "k"})
+	return l
+}
+
+func load(t *testing.T, l js.Loader, key string) []byte {
+	result, err := l.Load(t.Context(), loader.Request{Key: key})
 	if err != nil {
 		t.Fatal(err)
 	}

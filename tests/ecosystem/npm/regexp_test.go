@@ -21,7 +21,7 @@ func TestRandomPatterns(t *testing.T) {
 	generator := readFile(t, "testdata/regexp.js")
 	for done := 0; done < *patternCount; done += batch {
 		script := fmt.Appendf(nil, "%s\nexport const load = () => runCases(%d, %d)", generator, *patternSeed+done, min(batch, *patternCount-done))
-		ours := decodeCases(t, runAsLoader(t, script, base))
+		ours := decodeCases(t, load(t, openLoader(t, script, base), "k"))
 		for name, expected := range decodeCases(t, runInNode(t, node, script, base)) {
 			var got, want []string
 			if json.Unmarshal(ours[name], &got) != nil || json.Unmarshal(expected, &want) != nil {

@@ -67,6 +67,14 @@ func New(rt *goja.Runtime, max int64, stop func() error) *Values {
 	return v
 }
 
+// Stopped returns why the call has to end, or nil. Long loops in Go poll it.
+func (vs *Values) Stopped() error {
+	if vs.stop == nil {
+		return nil
+	}
+	return vs.stop()
+}
+
 // global is one of the engine's own global objects. They are made when they are
 // first asked for.
 func (vs *Values) global(name string) *goja.Object { return vs.builtin.Get(name).ToObject(vs.rt) }

@@ -22,16 +22,6 @@ const maxHeaders = 100
 
 func fetchNatives(r *Realm) members { return members{"fetch": r.globalFetch} }
 
-func requestNatives(r *Realm) members {
-	return members{
-		"checkIntegrity": r.checkIntegrity,
-		"send": func(c goja.FunctionCall) goja.Value {
-			response, cancel := r.send(c.Argument(0), c.Argument(1), c.Argument(2).ToBoolean())
-			return r.newObject(members{"response": response, "cancel": cancel})
-		},
-	}
-}
-
 // ContextFetch implements ctx.fetch. Unlike the global fetch, it refuses to
 // convert an arbitrary object into a body, and it throws for invalid arguments
 // of a simple request instead of returning a rejected promise.
@@ -40,24 +30,67 @@ func (r *Realm) ContextFetch(c goja.FunctionCall) goja.Value {
 }
 
 func (r *Realm) globalFetch(c goja.FunctionCall) goja.Value {
-	var response goja.Value
-	if thrown := r.rt.Try(func() { response = r.fetch(c.Argument(0), c.Argument(1), false) }); thrown != nil {
+	return r.rejecting(func() goja.Value { return r.fetch(c.Argument(0), c.Argument(1), false) })
+}
+
+// rejecting returns the promise that start returns, or one that is rejected with what it throws.
+func (r *Realm) rejecting(start func() goja.Value) (promise goja.Value) {
+	if thrown := r.rt.Try(func() { promise = start() }); thrown != nil {
 		return r.promise(func() goja.Value { panic(thrown.Value()) })
 	}
-	return response
+	return promise
 }
 
-// fetch sends simple requests directly, which spares most loaders the cost of
-// installing the Request class.
+// fetch sends simple requests without making a Request, whose checks are stricter.
 func (r *Realm) fetch(input, init goja.Value, fromContext bool) goja.Value {
 	if tagOf(input) == "Request" || !isSimple(init, fromContext) {
-		return r.call(r.require("request").Get("fetch"), input, init, r.rt.ToValue(fromContext))
+		return r.rejecting(func() goja.Value { return r.fetchRequest(r.newRequest(input, init), fromContext) })
 	}
-	response, _ := r.send(input, init, fromContext)
+	req := capability.FetchRequest{URL: input.String(), Header: http.Header{}}
+	if o, ok := init.(*goja.Object); ok {
+		r.readFetchOptions(o, &req, fromContext)
+	} else if isPresent(init) {
+		panic(r.rt.NewTypeError("fetch: the options must be an object, got %s", encode.Describe(init)))
+	}
+	response, _ := r.send(req, fromContext, nil)
 	return response
 }
 
-// isSimple reports whether send can handle all the options.
+// fetchRequest sends a Request, and uses up its body.
+func (r *Realm) fetchRequest(q *request, fromContext bool) goja.Value {
+	r.applyCacheMode(q)
+	r.applyReferrer(q)
+	start := func(body []byte) (goja.Value, context.CancelFunc) {
+		req := capability.FetchRequest{
+			URL: q.url, Method: q.options[methodOption], Header: http.Header{}, Body: body, Redirect: r.redirectMode(q.options[redirectOption]),
+		}
+		for i, p := range q.headers.pairs() {
+			r.checkHeaderCount(i + 1)
+			req.Header.Add(p.name, r.headerBytes(p.name, p.value))
+		}
+		return r.send(req, fromContext, func(received *content) {
+			if metadata := q.options[integrityOption]; metadata != "" {
+				r.checkIntegrity(r.bytesOf(*received), metadata)
+			}
+			received.signal = q.signal
+		})
+	}
+	if q.signal == nil && q.content.stream == nil {
+		response, _ := start(r.bytesOf(q.content))
+		return response
+	}
+	body := goja.Null()
+	if q.content.isPresent {
+		body = r.read(&q.content, func(bytes []byte, _ bool) goja.Value { return r.rt.ToValue(r.rt.NewArrayBuffer(bytes)) })
+	}
+	return r.invoke(r.require("body"), "send", body, r.rt.ToValue(q.signal), r.rt.ToValue(func(c goja.FunctionCall) goja.Value {
+		bytes, _ := encode.Bytes(c.Argument(0))
+		response, cancel := start(slices.Clone(bytes))
+		return r.newObject(members{"response": response, "cancel": func(goja.FunctionCall) goja.Value { cancel(); return goja.Undefined() }})
+	}))
+}
+
+// isSimple reports whether readFetchOptions can handle all the options.
 func isSimple(init goja.Value, fromContext bool) bool {
 	o, ok := init.(*goja.Object)
 	if !ok {
@@ -72,17 +105,25 @@ func isSimple(init goja.Value, fromContext bool) bool {
 	if _, isBytes := encode.Bytes(body); isBytes || !isPresent(body) || goja.IsString(body) {
 		return true
 	}
-	return fromContext && tagOf(body) == "" // send rejects it
+	return fromContext && tagOf(body) == "" // requestBody rejects it
 }
 
-func (r *Realm) send(input, init goja.Value, fromContext bool) (goja.Value, context.CancelFunc) {
-	req := capability.FetchRequest{URL: input.String(), Header: http.Header{}}
-	if o, ok := init.(*goja.Object); ok {
-		r.readFetchOptions(o, &req, fromContext)
-	} else if isPresent(init) {
-		panic(r.rt.NewTypeError("fetch: the options must be an object, got %s", encode.Describe(init)))
+// send starts a request. Unless it is nil, received gets the body before the script gets the response.
+func (r *Realm) send(req capability.FetchRequest, fromContext bool, received func(*content)) (goja.Value, context.CancelFunc) {
+	if !fromContext { // the standard sends one line per name
+		for name, values := range req.Header {
+			if len(values) > 1 && name != "Cookie" {
+				req.Header.Set(name, strings.Join(values, ", "))
+			}
+		}
 	}
-	respond := func(resp capability.FetchResponse) goja.Value { return r.newResponse(resp, req.Method, fromContext) }
+	respond := func(resp capability.FetchResponse) goja.Value {
+		o, fetched := r.newFetchedResponse(resp, req.Method, fromContext)
+		if received != nil {
+			received(&fetched.content)
+		}
+		return o
+	}
 	if scheme, _, _ := strings.Cut(req.URL, ":"); strings.EqualFold(scheme, "data") {
 		return r.promise(func() goja.Value { return respond(r.dataResponse(req.URL)) }), func() {}
 	}
@@ -104,23 +145,15 @@ func (r *Realm) readFetchOptions(o *goja.Object, req *capability.FetchRequest, f
 	}
 	if headers := o.Get("headers"); isPresent(headers) {
 		count := 0
-		r.eachHeader(headers, func(name, value goja.Value) {
-			if count++; count > maxHeaders {
-				r.exceed("TypeError", "fetch: a request can have at most %d headers", maxHeaders)
-			}
-			text := strings.Trim(value.String(), httpWhitespace)
+		r.eachHeader(headers, func(name, text string) {
+			count++
+			r.checkHeaderCount(count)
+			text = strings.Trim(text, httpWhitespace)
 			if !fromContext || !isASCII(text) && tagOf(headers) == "Headers" { // ctx.fetch sends other text as UTF-8
-				text = r.headerBytes(name.String(), text)
+				text = r.headerBytes(name, text)
 			}
-			req.Header.Add(name.String(), text)
+			req.Header.Add(name, text)
 		})
-	}
-	if !fromContext { // the standard sends one line per name
-		for name, values := range req.Header {
-			if len(values) > 1 && name != "Cookie" {
-				req.Header.Set(name, strings.Join(values, ", "))
-			}
-		}
 	}
 	if body := o.Get("body"); isPresent(body) {
 		if !fromContext && slices.Contains([]string{"", http.MethodGet, http.MethodHead}, strings.ToUpper(req.Method)) {
@@ -129,16 +162,26 @@ func (r *Realm) readFetchOptions(o *goja.Object, req *capability.FetchRequest, f
 		req.Body = r.requestBody(body, req.Header)
 	}
 	if redirect := o.Get("redirect"); isPresent(redirect) {
-		switch mode := redirect.String(); mode {
-		case "follow":
-		case "manual":
-			req.Redirect = capability.Manual
-		case "error":
-			req.Redirect = capability.Refuse
-		default:
-			panic(r.rt.NewTypeError(`fetch: redirect is %.40q; use "follow", "manual" or "error"`, mode))
-		}
+		req.Redirect = r.redirectMode(redirect.String())
 	}
+}
+
+func (r *Realm) checkHeaderCount(count int) {
+	if count > maxHeaders {
+		r.exceed("TypeError", "fetch: a request can have at most %d headers", maxHeaders)
+	}
+}
+
+func (r *Realm) redirectMode(mode string) capability.Redirect {
+	switch mode {
+	case "follow":
+		return capability.Follow
+	case "manual":
+		return capability.Manual
+	case "error":
+		return capability.Refuse
+	}
+	panic(r.rt.NewTypeError(`fetch: redirect is %.40q; use "follow", "manual" or "error"`, mode))
 }
 
 func (r *Realm) requestBody(v goja.Value, header http.Header) []byte {
@@ -181,14 +224,13 @@ func (r *Realm) dataResponse(url string) capability.FetchResponse {
 
 // checkIntegrity verifies a body against the strongest digests in Subresource
 // Integrity metadata.
-func (r *Realm) checkIntegrity(c goja.FunctionCall) goja.Value {
-	body, _ := encode.Bytes(c.Argument(0))
+func (r *Realm) checkIntegrity(body []byte, metadata string) {
 	for _, algorithm := range []struct {
 		name string
 		hash hash.Hash
 	}{{"sha512", sha512.New()}, {"sha384", sha512.New384()}, {"sha256", sha256.New()}} {
 		var accepted []string
-		for item := range strings.FieldsSeq(c.Argument(1).String()) {
+		for item := range strings.FieldsSeq(metadata) {
 			if digest, ok := strings.CutPrefix(item, algorithm.name+"-"); ok {
 				digest, _, _ = strings.Cut(digest, "?")
 				accepted = append(accepted, strings.TrimRight(digest, "="))
@@ -201,7 +243,7 @@ func (r *Realm) checkIntegrity(c goja.FunctionCall) goja.Value {
 		if !slices.Contains(accepted, base64.RawStdEncoding.EncodeToString(algorithm.hash.Sum(nil))) {
 			panic(r.rt.NewTypeError("fetch: the response does not match the %s digest in the integrity option", algorithm.name))
 		}
-		return goja.Undefined()
+		return
 	}
 	panic(r.rt.NewTypeError("fetch: the integrity option needs a sha256, sha384 or sha512 digest"))
 }

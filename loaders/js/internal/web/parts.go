@@ -17,6 +17,8 @@ type part struct {
 	// natives builds what the script gets from require("native"). For a part
 	// without a script, these are the exports.
 	natives func(*Realm) members
+	// installed runs once the exports are available. It may be nil.
+	installed func(*Realm)
 	// triggers are for parts that patch built-in objects. The part is installed
 	// before any loader whose source contains one of these strings.
 	triggers []string
@@ -41,6 +43,7 @@ func parts() []part { return append(standardParts(), nodeParts()...) }
 func standardParts() []part {
 	return []part{
 		{name: "webidl"},
+		{name: "instance"},
 		{name: "nameindex"},
 		{name: "exception", globals: []string{"DOMException"}},
 		{name: "base64", globals: []string{"atob", "btoa"}, natives: base64Natives},
@@ -60,7 +63,7 @@ func standardParts() []part {
 		{name: "blob", globals: []string{"Blob", "File"}},
 		{name: "transforms", globals: []string{"TextEncoderStream", "TextDecoderStream", "CompressionStream", "DecompressionStream"}, natives: compressionNatives},
 		{name: "streams.gen.js"},
-		{name: "streams", globals: []string{
+		{name: "streams", installed: (*Realm).openStreams, globals: []string{
 			"ReadableStream", "ReadableStreamDefaultController", "ReadableStreamDefaultReader",
 			"ReadableByteStreamController", "ReadableStreamBYOBReader", "ReadableStreamBYOBRequest",
 			"WritableStream", "WritableStreamDefaultController", "WritableStreamDefaultWriter",
@@ -69,17 +72,18 @@ func standardParts() []part {
 
 		// Fetch.
 		{name: "fetch", globals: []string{"fetch"}, natives: fetchNatives},
-		{name: "headers", globals: []string{"Headers"}, natives: headersNatives},
-		{name: "body", natives: bodyNatives},
-		{name: "request", globals: []string{"Request"}, natives: requestNatives},
-		{name: "response", globals: []string{"Response"}, natives: responseNatives},
+		{name: "headers", globals: []string{"Headers"}, natives: classNatives(headersClass)},
+		{name: "body"},
+		{name: "request", globals: []string{"Request"}, natives: classNatives(requestClass)},
+		{name: "response", globals: []string{"Response"}, natives: classNatives(responseClass), installed: (*Realm).linkFetchedResponses},
 		{name: "caches", globals: []string{"caches"}},
 		{name: "formdata", globals: []string{"FormData"}, natives: formDataNatives},
 
 		// URLs and cryptography.
 		{name: "urlpattern.gen.js", globals: []string{"URLPattern"}},
 		{name: "urlpattern"},
-		{name: "url", globals: []string{"URL", "URLSearchParams"}, natives: urlNatives},
+		{name: "url", globals: []string{"URL"}, natives: classNatives(urlClass)},
+		{name: "searchparams", globals: []string{"URLSearchParams"}, natives: classNatives(searchParamsClass)},
 		{name: "crypto", globals: []string{"crypto", "Crypto"}, natives: cryptoNatives},
 		{name: "subtle", globals: []string{"CryptoKey", "SubtleCrypto"}, natives: subtleNatives},
 

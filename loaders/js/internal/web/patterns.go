@@ -70,9 +70,14 @@ func (r *Realm) builtinPrototype(class string) *goja.Object {
 
 // named gives a function the name and length of a built-in one.
 func (r *Realm) named(f nativeFunc, name string, length int) *goja.Object {
-	o := r.rt.ToValue(f).ToObject(r.rt)
+	return r.rename(r.rt.ToValue(f).ToObject(r.rt), name, length)
+}
+
+func (r *Realm) rename(o *goja.Object, name string, length int) *goja.Object {
 	r.must(o.DefineDataProperty("name", r.rt.ToValue(name), goja.FLAG_FALSE, goja.FLAG_TRUE, goja.FLAG_FALSE))
-	r.must(o.DefineDataProperty("length", r.rt.ToValue(length), goja.FLAG_FALSE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	if length > 0 { // else it is right already
+		r.must(o.DefineDataProperty("length", r.rt.ToValue(length), goja.FLAG_FALSE, goja.FLAG_TRUE, goja.FLAG_FALSE))
+	}
 	return o
 }
 

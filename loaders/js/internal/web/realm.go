@@ -10,6 +10,7 @@ import (
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/guestresult"
 )
 
 // Host connects a Realm to the call that is running.
@@ -48,6 +49,13 @@ type Realm struct {
 
 	exports, prototypes map[string]*goja.Object // by part
 
+	classes         [classCount]*installedClass
+	instance        *instanceScript
+	readsPrototypes goja.Value
+	requestURL      parsedURL // of the last IncomingRequest
+	unopened        unopenedStreams
+	handedOver      map[*guestresult.Held]bool
+
 	subjects subjectCache
 	streak   streak
 	probes   map[*regexp2.Regexp]*regexp2.Regexp // by sticky pattern
@@ -73,6 +81,9 @@ func (r *Realm) require(name string) *goja.Object {
 		r.exports = map[string]*goja.Object{}
 	}
 	r.exports[name] = exports
+	if p.installed != nil {
+		p.installed(r)
+	}
 	return exports
 }
 
@@ -95,11 +106,20 @@ func (r *Realm) runModule(program *goja.Program, native *goja.Object) *goja.Obje
 
 // call calls a script function and rethrows what it throws.
 func (r *Realm) call(f goja.Value, args ...goja.Value) goja.Value {
+	return r.apply(f, goja.Undefined(), args)
+}
+
+// invoke is call for a method.
+func (r *Realm) invoke(o *goja.Object, name string, args ...goja.Value) goja.Value {
+	return r.apply(o.Get(name), o, args)
+}
+
+func (r *Realm) apply(f, this goja.Value, args arguments) goja.Value {
 	callable, ok := goja.AssertFunction(f)
 	if !ok {
 		panic(r.rt.NewTypeError("the callback must be a function"))
 	}
-	v, err := callable(goja.Undefined(), args...)
+	v, err := callable(this, args...)
 	if err != nil {
 		r.throw(err)
 	}
@@ -111,11 +131,13 @@ func (r *Realm) call(f goja.Value, args ...goja.Value) goja.Value {
 func (r *Realm) newObject(m members) *goja.Object {
 	o := r.rt.NewObject()
 	for name, v := range m {
-		if err := o.DefineDataProperty(name, r.rt.ToValue(v), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE); err != nil {
-			r.throw(err)
-		}
+		r.define(o, name, v)
 	}
 	return o
+}
+
+func (r *Realm) define(o *goja.Object, name string, v any) {
+	r.must(o.DefineDataProperty(name, r.rt.ToValue(v), goja.FLAG_TRUE, goja.FLAG_TRUE, goja.FLAG_TRUE))
 }
 
 // domException returns a DOMException for a native function to panic with.
@@ -156,15 +178,4 @@ func (r *Realm) promise(f func() goja.Value) goja.Value {
 		r.must(resolve(v))
 	}
 	return r.rt.ToValue(promise)
-}
-
-// IncomingRequest returns the GET request that Cloudflare Workers would give a handler. It returns nil if the URL is invalid.
-// onMissing gets the lowercase name of each header that the script asks for in vain.
-func (r *Realm) IncomingRequest(url string, headers goja.Value, onMissing func(name string)) goja.Value {
-	parsed, err := capability.ParseURL(url, nil)
-	if err != nil {
-		return nil
-	}
-	return r.call(r.require("request").Get("incoming"), r.rt.ToValue(parsed.Href(false)), r.rt.ToValue(parsed.Host()), headers,
-		r.rt.ToValue(func(c goja.FunctionCall) goja.Value { onMissing(c.Argument(0).String()); return goja.Undefined() }))
 }

@@ -1,163 +1,128 @@
 package web
 
 import (
+	"math"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 
-	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/guestresult"
 	"github.com/dop251/goja"
 )
 
-// stateKey is the property that holds the state of a body or of headers. Objects
-// that are created in Go cannot have private fields.
-var stateKey = goja.NewSymbol("state")
-
-// fetchedKey is the property that leads from a fetched Response to its fetchedBody.
-var fetchedKey = goja.NewSymbol("fetched")
-
-func bodyNatives(r *Realm) members {
-	return members{"key": stateKey, "fetched": r.share, "load": func(c goja.FunctionCall) goja.Value {
-		return r.rt.ToValue(r.rt.NewArrayBuffer(r.load(opaqueOf[*guestresult.Held](c.Argument(0)))))
-	}}
+// response is the state of a Response.
+type response struct {
+	message
+	responseHead
 }
 
-// load waits for a body that the service has kept.
-func (r *Realm) load(held *guestresult.Held) []byte {
-	if held == nil {
-		panic(r.rt.NewTypeError("the body does not belong to a fetched response"))
+type responseHead struct {
+	status                int
+	statusText, kind, url string
+	isRedirected          bool
+}
+
+func (h *responseHead) isOK() bool { return h.status >= 200 && h.status < 300 }
+
+func newResponseClass() *class {
+	return &class{
+		name: "Response", length: 2,
+		construct: func(r *Realm, prototype *goja.Object, args arguments) *goja.Object {
+			return r.responseObject(prototype, r.newResponse(args.at(0), args.at(1), ""))
+		},
+		statics: []member{
+			static("error", 0, func(r *Realm, _ arguments) any {
+				return r.plainResponse(&response{message{headers: immutableHeaders(nil)}, responseHead{kind: "error"}})
+			}),
+			static("redirect", 1, (*Realm).redirectResponse),
+			static("json", 2, func(r *Realm, args arguments) any {
+				value, init := args.at(0), args.at(1)
+				text := r.callJSON("stringify", value)
+				if goja.IsUndefined(text) {
+					panic(r.rt.NewTypeError("Response.json: cannot serialize a value of type %s", typeOf(value)))
+				}
+				return r.plainResponse(r.newResponse(text, init, "application/json"))
+			}),
+		},
+		members: slices.Concat([]member{
+			getter("status", func(_ *Realm, p *response) any { return p.status }),
+			getter("ok", func(_ *Realm, p *response) any { return p.isOK() }),
+			getter("statusText", func(_ *Realm, p *response) any { return p.statusText }),
+			getter("type", func(_ *Realm, p *response) any { return p.kind }),
+			getter("url", func(_ *Realm, p *response) any { return p.url }),
+			getter("redirected", func(_ *Realm, p *response) any { return p.isRedirected }),
+			{name: "clone", call: (*Realm).cloneResponse},
+		}, bodyMembers(), []member{tagMember("Response")}),
 	}
-	bytes, err := held.Load()
-	r.must(err)
-	return bytes
 }
 
-func responseNatives(r *Realm) members {
-	return members{"fetchedPrototype": r.lazyPrototype("response"), "returned": r.newReturned}
-}
-
-// newResponse returns a Response whose common members work without running any
-// platform script. Using another member installs the class.
-func (r *Realm) newResponse(resp capability.FetchResponse, method string, fromContext bool) goja.Value {
-	o := r.rt.CreateObject(nil)
-	body := &fetchedBody{realm: r, response: o, status: resp.Status, header: resp.Header, bytes: resp.Body, held: resp.Held, null: !hasBody(method, resp.Status), fromContext: fromContext}
-	r.put(o, "status", resp.Status)
-	r.put(o, "ok", resp.Status >= 200 && resp.Status < 300)
-	r.put(o, "url", resp.URL)
-	r.put(o, "statusText", resp.StatusText)
-	r.put(o, "redirected", resp.Redirected)
-	r.put(o, "type", "basic")
-	if resp.Trailer != nil {
-		r.put(o, "trailers", r.newHeaders(resp.Trailer, fromContext))
+// newResponse converts the arguments of the constructor. Unless it is empty, mediaType replaces the body's default type.
+func (r *Realm) newResponse(body, options goja.Value, mediaType string) *response {
+	init := r.dictionary(options, "Response")
+	code, statusText, given := init.get("status"), init.get("statusText"), init.get("headers")
+	p := &response{responseHead: responseHead{status: statusOf(code, http.StatusOK), kind: "default"}}
+	if p.status < 200 || p.status > 599 {
+		panic(r.newError("RangeError", "Response: status must be between 200 and 599, got %s", code))
 	}
-	prototype := r.rt.NewDynamicObject(body)
-	r.must(prototype.SetPrototype(r.lazyPrototype("response")))
-	r.must(o.DefineDataPropertySymbol(fetchedKey, prototype, goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
-	r.must(o.SetSymbol(goja.SymToStringTag, "Response"))
-	r.must(o.SetPrototype(prototype))
+	if !goja.IsUndefined(statusText) {
+		p.statusText = r.text(statusText)
+	}
+	if strings.ContainsFunc(p.statusText, func(char rune) bool { return char < ' ' && char != '\t' || char == 0x7f || char > 0xff }) {
+		panic(r.rt.NewTypeError("Response: statusText contains an invalid character"))
+	}
+	if isPresent(body) && !allowsBody(p.status) {
+		panic(r.rt.NewTypeError("Response: status %d cannot have a body", p.status))
+	}
+	p.headers = r.headersFrom(given)
+	p.headers.setDefault("content-type", mediaType)
+	p.content, mediaType = r.extract(body)
+	p.headers.setDefault("content-type", mediaType)
+	return p
+}
+
+// statusOf converts an optional unsigned short of Web IDL.
+func statusOf(v goja.Value, initial int) int {
+	if goja.IsUndefined(v) {
+		return initial
+	}
+	if n := math.Mod(v.ToNumber().ToFloat(), 1<<16); !math.IsNaN(n) {
+		return int(n) & 0xffff
+	}
+	return 0
+}
+
+func allowsBody(status int) bool {
+	return status != http.StatusNoContent && status != http.StatusResetContent && status != http.StatusNotModified
+}
+
+func (r *Realm) redirectResponse(args arguments) any {
+	location, status := r.absoluteURL(r.text(args.at(0))).href, statusOf(args.at(1), http.StatusFound)
+	if !slices.Contains([]int{301, 302, 303, 307, 308}, status) {
+		panic(r.newError("RangeError", "Response.redirect: %d is not a redirect status", status))
+	}
+	header := immutableHeaders(http.Header{"Location": {location}})
+	return r.plainResponse(&response{message{headers: header}, responseHead{status: status, kind: "default"}})
+}
+
+func (r *Realm) cloneResponse(this goja.Value, _ arguments) any {
+	p := receiver[*response](r, this, "clone")
+	copied := &response{responseHead: p.responseHead}
+	given := dictionary{this.ToObject(r.rt)}.get("headers")
+	if h := receiver[*headers](r, given, "clone"); h.isImmutable {
+		copied.headers, copied.headersObject = h, given.ToObject(r.rt)
+	} else {
+		copied.headers = h.clone()
+	}
+	copied.content = r.tee(&p.content)
+	return r.plainResponse(copied)
+}
+
+func (r *Realm) plainResponse(p *response) *goja.Object {
+	return r.responseObject(r.class(responseClass).prototype, p)
+}
+
+func (r *Realm) responseObject(prototype *goja.Object, p *response) *goja.Object {
+	o := r.newInstance(prototype, p)
+	// A copy such as { ...response } gets this property, by which the encoder refuses it.
+	r.must(o.DefineDataPropertySymbol(goja.SymToStringTag, o.GetSymbol(goja.SymToStringTag), goja.FLAG_FALSE, goja.FLAG_TRUE, goja.FLAG_TRUE))
 	return o
-}
-
-// fetchedBodyOf returns the body of a Response that newResponse made, or nil.
-func fetchedBodyOf(response goja.Value) *fetchedBody {
-	if o, ok := response.(*goja.Object); ok {
-		if carrier, ok := o.GetSymbol(fetchedKey).(*goja.Object); ok && carrier.ExportType() == reflect.TypeFor[*fetchedBody]() {
-			body, _ := carrier.Export().(*fetchedBody)
-			return body
-		}
-	}
-	return nil
-}
-
-func hasBody(method string, status int) bool {
-	switch status {
-	case http.StatusNoContent, http.StatusResetContent, http.StatusNotModified:
-		return false
-	}
-	return !strings.EqualFold(method, http.MethodHead)
-}
-
-// fetchedBody is read in Go until the Response class takes it over. It is also the response's
-// prototype, which makes each of fetchedMembers on first use: creating functions is expensive.
-type fetchedBody struct {
-	realm      *Realm
-	response   *goja.Object
-	status     int
-	header     http.Header
-	bytes      []byte
-	held       *guestresult.Held // instead of bytes
-	null, used bool
-	content    *goja.Object // the Content of body.cjs, once it has been shared
-
-	fromContext bool
-	members     [len(fetchedMembers)]goja.Value
-}
-
-var fetchedMembers = [...]string{"headers", "text", "json", "bytes", "arrayBuffer"}
-
-func (b *fetchedBody) Get(name string) goja.Value {
-	i := slices.Index(fetchedMembers[:], name)
-	switch {
-	case i < 0:
-		return nil
-	case b.members[i] != nil:
-	case name == "headers":
-		b.members[i] = b.realm.newHeaders(b.header, b.fromContext)
-	default:
-		b.members[i] = b.realm.rt.ToValue(func(goja.FunctionCall) goja.Value { return b.read(name) })
-	}
-	return b.members[i]
-}
-
-func (*fetchedBody) Has(name string) bool        { return slices.Contains(fetchedMembers[:], name) }
-func (*fetchedBody) Set(string, goja.Value) bool { return false }
-func (*fetchedBody) Delete(string) bool          { return true }
-func (*fetchedBody) Keys() []string              { return fetchedMembers[:] }
-
-func (b *fetchedBody) read(reader string) goja.Value {
-	r := b.realm
-	if b.used || b.content != nil {
-		return r.call(r.require("body").Get("invoke"), b.response, r.rt.ToValue(reader))
-	}
-	bytes, held := b.bytes, b.held
-	b.bytes, b.held, b.used = nil, nil, !b.null
-	return r.promise(func() goja.Value {
-		if held != nil {
-			bytes = r.load(held)
-		}
-		return r.readBody(bytes, reader)
-	})
-}
-
-// share implements native.fetched(response) of body.cjs.
-func (r *Realm) share(c goja.FunctionCall) goja.Value {
-	b := fetchedBodyOf(c.Argument(0))
-	if b == nil {
-		return goja.Undefined()
-	}
-	if b.content == nil {
-		b.content = r.newObject(members{"used": b.used})
-		if b.held != nil {
-			r.put(b.content, "held", r.newOpaque(b.held))
-		} else if !b.null {
-			r.put(b.content, "buffer", r.rt.NewArrayBuffer(b.bytes))
-		}
-	}
-	return b.content
-}
-
-func (r *Realm) readBody(body []byte, reader string) goja.Value {
-	switch reader {
-	case "text":
-		return r.rt.ToValue(decodeUTF8(body))
-	case "json":
-		v, err := r.vs.ParseJSON(r.rt.ToValue(decodeUTF8(body)))
-		r.must(err)
-		return v
-	case "bytes":
-		return r.vs.NewBytes(body)
-	}
-	return r.rt.ToValue(r.rt.NewArrayBuffer(body))
 }

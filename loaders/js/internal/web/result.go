@@ -7,7 +7,6 @@ import (
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/internal/guestresult"
-	"github.com/cocache/cocache/loaders/js/internal/encode"
 )
 
 // Returned is a Response that a script has answered with.
@@ -19,39 +18,47 @@ type Returned struct {
 
 // IsResponse reports whether v is one of this platform's Responses. A subclass with toJSON is
 // not: it is encoded like any other object.
-func IsResponse(v goja.Value) bool {
+func (r *Realm) IsResponse(v goja.Value) bool {
 	o, ok := v.(*goja.Object)
 	if !ok || o.ExportType() == reflect.TypeFor[goja.Proxy]() || tagOf(o) != "Response" {
 		return false
 	}
-	return fetchedBodyOf(o) != nil || isPresent(o.GetSymbol(stateKey)) && !isPresent(o.Get("toJSON"))
+	_, isConstructed := stateOf[*response](r, o)
+	return fetchedResponseOf(o) != nil || isConstructed && !isPresent(o.Get("toJSON"))
 }
 
 // Consume uses up a Response. It returns a value, or a promise of one, for [Realm.Returned].
-func (r *Realm) Consume(response goja.Value) goja.Value {
-	if b := fetchedBodyOf(response); b != nil && !b.used && b.content == nil {
-		returned := &Returned{Response: guestresult.Response{Status: b.status, Header: b.header, Body: b.bytes}, Held: b.held}
-		b.bytes, b.held, b.used = nil, nil, !b.null
+func (r *Realm) Consume(v goja.Value) goja.Value {
+	o := v.ToObject(r.rt)
+	body := &receiver[*response](r, o, "body").content
+	if r.isUsed(body) {
+		panic(r.rt.NewTypeError("the body of the returned Response has already been read; read response.clone() instead"))
+	}
+	returned := &Returned{}
+	if fetched := fetchedResponseOf(o); fetched != nil {
+		returned.Response = guestresult.Response{Status: fetched.status, Header: fetched.header.Clone()} // its Headers must not change
+	} else { // a subclass may override these two
+		returned.Response = guestresult.Response{Status: int(dictionary{o}.get("status").ToInteger()), Header: http.Header{}}
+		r.eachHeader(dictionary{o}.get("headers"), func(name, text string) { returned.Response.Header.Add(name, r.headerBytes(name, text)) })
+	}
+	taken := r.take(body)
+	// The service uses a held body only once, so a clone has to read it.
+	if held := r.heldOf(taken); held != nil && !r.handedOver[held] {
+		if r.handedOver == nil {
+			r.handedOver = map[*guestresult.Held]bool{}
+		}
+		r.handedOver[held], returned.Held = true, held
 		return r.newOpaque(returned)
 	}
-	return r.call(r.require("response").Get("consume"), response)
+	return r.drain(taken, func(bytes []byte, _ bool) goja.Value {
+		returned.Response.Body = bytes
+		return r.newOpaque(returned)
+	})
 }
 
 // Returned gives the response that [Realm.Consume] resolved to. It is nil if the script has
 // replaced the result, by tampering with promises.
 func (*Realm) Returned(consumed goja.Value) *Returned { return opaqueOf[*Returned](consumed) }
-
-// newReturned implements native.returned(status, headers, body) of response.cjs.
-func (r *Realm) newReturned(c goja.FunctionCall) goja.Value {
-	returned := &Returned{Response: guestresult.Response{Status: int(c.Argument(0).ToInteger()), Header: http.Header{}}}
-	r.eachHeader(c.Argument(1), func(name, value goja.Value) {
-		returned.Response.Header.Add(name.String(), r.headerBytes(name.String(), value.String()))
-	})
-	if returned.Held = opaqueOf[*guestresult.Held](c.Argument(2)); returned.Held == nil {
-		returned.Response.Body, _ = encode.Bytes(c.Argument(2))
-	}
-	return r.newOpaque(returned)
-}
 
 // opaque is an object without properties that carries a Go value through script code.
 type opaque struct{ value any }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"reflect"
 	"time"
 
 	"github.com/dop251/goja"
@@ -26,7 +25,8 @@ func scopeNatives(r *Realm) members {
 
 func cloneNatives(r *Realm) members {
 	return members{"isProxy": func(c goja.FunctionCall) goja.Value {
-		return r.rt.ToValue(c.Argument(0).ExportType() == reflect.TypeFor[goja.Proxy]())
+		_, isProxy := scriptProxyOf(c.Argument(0))
+		return r.rt.ToValue(isProxy)
 	}}
 }
 

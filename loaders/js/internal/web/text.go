@@ -3,8 +3,6 @@ package web
 import (
 	"strings"
 	"unicode/utf8"
-
-	"github.com/dop251/goja"
 )
 
 // replaceInvalid puts one U+FFFD for each longest beginning of a character, as
@@ -53,17 +51,16 @@ func beginning(b []byte) int {
 	return n
 }
 
-// parseForm splits a query into the pairs that it stands for.
-func (n natives) parseForm(c goja.FunctionCall) goja.Value {
-	var pairs []any
-	for part := range strings.SplitSeq(c.Argument(0).String(), "&") {
+// parseQuery splits a query, with or without its question mark, into the pairs that it stands for.
+func parseQuery(query string) (pairs []pair) {
+	for part := range strings.SplitSeq(strings.TrimPrefix(query, "?"), "&") {
 		if part == "" {
 			continue
 		}
 		name, value, _ := strings.Cut(part, "=")
-		pairs = append(pairs, n.rt.NewArray(unescapeForm(name), unescapeForm(value)))
+		pairs = append(pairs, pair{unescapeForm(name), unescapeForm(value)})
 	}
-	return n.rt.NewArray(pairs...)
+	return pairs
 }
 
 func unescapeForm(s string) string {
@@ -96,20 +93,18 @@ func hexValue(c byte) int {
 	return -1
 }
 
-// formatForm is the query that stands for pairs.
-func (n natives) formatForm(c goja.FunctionCall) goja.Value {
+// formatQuery is the query that stands for pairs.
+func formatQuery(pairs []pair) string {
 	var b strings.Builder
-	n.rt.ForOf(c.Argument(0), func(pair goja.Value) bool {
+	for _, p := range pairs {
 		if b.Len() > 0 {
 			b.WriteByte('&')
 		}
-		o := pair.ToObject(n.rt)
-		b.WriteString(escapeForm(o.Get("0").String()))
+		b.WriteString(escapeForm(p.name))
 		b.WriteByte('=')
-		b.WriteString(escapeForm(o.Get("1").String()))
-		return true
-	})
-	return n.rt.ToValue(b.String())
+		b.WriteString(escapeForm(p.value))
+	}
+	return b.String()
 }
 
 func escapeForm(s string) string {

@@ -7,22 +7,95 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-func urlNatives(r *Realm) members {
-	return members{
-		"parse": r.parseURL, "set": r.setURL, "parseForm": r.parseForm, "formatForm": r.formatForm,
-		// The conversion to a Go string replaces unpaired surrogates.
-		"wellFormed": func(c goja.FunctionCall) goja.Value { return r.rt.ToValue(c.Argument(0).String()) },
+// parsedURL is never changed, so URLs can share it.
+type parsedURL struct {
+	*capability.URL
+	href string
+}
+
+func newParsedURL(u *capability.URL) parsedURL { return parsedURL{u, u.Href(false)} }
+
+// urlState is the state of a URL.
+type urlState struct {
+	parsedURL
+	params       *searchParams // nil until searchParams is read
+	paramsObject *goja.Object
+}
+
+func newURLClass() *class {
+	href := func(r *Realm, u *urlState) any { return r.synced(u).href }
+	serializer := func(name string) member {
+		return method(name, 0, func(r *Realm, u *urlState, _ arguments) any { return href(r, u) })
+	}
+	component := func(name string, get func(*capability.URL) string, set func(*capability.URL, string)) member {
+		return accessor(name, func(_ *Realm, u *urlState) any { return get(u.URL) },
+			func(r *Realm, u *urlState, v goja.Value) { r.setComponent(u, set, r.text(v)) })
+	}
+	return &class{
+		name: "URL", length: 2,
+		construct: func(r *Realm, prototype *goja.Object, args arguments) *goja.Object {
+			return r.newInstance(prototype, r.newURLState(args))
+		},
+		statics: []member{
+			static("parse", 2, func(r *Realm, args arguments) any {
+				var u *urlState
+				if r.rt.Try(func() { u = r.newURLState(args) }) != nil {
+					return goja.Null()
+				}
+				return r.newInstance(r.class(urlClass).prototype, u)
+			}),
+			static("canParse", 2, func(r *Realm, args arguments) any { return r.rt.Try(func() { r.newURLState(args) }) == nil }),
+		},
+		members: []member{
+			accessor("href", href, func(r *Realm, u *urlState, v goja.Value) {
+				u.parsedURL = r.absoluteURL(r.text(v))
+				u.resetParams()
+			}),
+			accessor("search", func(r *Realm, u *urlState) any { return r.synced(u).Search() }, func(r *Realm, u *urlState, v goja.Value) {
+				r.setComponent(u, (*capability.URL).SetSearch, r.text(v))
+				u.resetParams()
+			}),
+			getter("searchParams", func(r *Realm, u *urlState) any {
+				if u.params == nil {
+					params := &searchParams{pairs: parseQuery(u.Search())}
+					u.paramsObject = r.newInstance(r.class(searchParamsClass).prototype, params)
+					u.params = params
+				}
+				return u.paramsObject
+			}),
+			getter("origin", func(_ *Realm, u *urlState) any { return urlOrigin(u.URL) }),
+			component("protocol", (*capability.URL).Protocol, (*capability.URL).SetProtocol),
+			component("username", (*capability.URL).Username, (*capability.URL).SetUsername),
+			component("password", (*capability.URL).Password, (*capability.URL).SetPassword),
+			component("host", (*capability.URL).Host, (*capability.URL).SetHost),
+			component("hostname", (*capability.URL).Hostname, (*capability.URL).SetHostname),
+			component("port", (*capability.URL).Port, (*capability.URL).SetPort),
+			component("pathname", (*capability.URL).Pathname, (*capability.URL).SetPathname),
+			component("hash", (*capability.URL).Hash, (*capability.URL).SetHash),
+			serializer("toString"), serializer("toJSON"), tagMember("URL"),
+		},
 	}
 }
 
-var urlSetters = map[string]func(*capability.URL, string){
-	"protocol": (*capability.URL).SetProtocol, "username": (*capability.URL).SetUsername, "password": (*capability.URL).SetPassword,
-	"host": (*capability.URL).SetHost, "hostname": (*capability.URL).SetHostname, "port": (*capability.URL).SetPort,
-	"pathname": (*capability.URL).SetPathname, "search": (*capability.URL).SetSearch, "hash": (*capability.URL).SetHash,
+func (r *Realm) newURLState(args arguments) *urlState {
+	input, base := args.at(0), args.at(1)
+	text := r.text(input)
+	if goja.IsUndefined(base) {
+		return &urlState{parsedURL: r.absoluteURL(text)}
+	}
+	return &urlState{parsedURL: newParsedURL(r.mustParseURL(text, r.mustParseURL(r.text(base), nil)))}
 }
 
-func (r *Realm) mustParseURL(input goja.Value, base *capability.URL) *capability.URL {
-	u, err := capability.ParseURL(input.String(), base)
+// absoluteURL parses a URL, unless it is that of the handler's request, which most handlers parse again.
+func (r *Realm) absoluteURL(input string) parsedURL {
+	if r.requestURL.URL != nil && input == r.requestURL.href {
+		return r.requestURL
+	}
+	return newParsedURL(r.mustParseURL(input, nil))
+}
+
+func (r *Realm) mustParseURL(input string, base *capability.URL) *capability.URL {
+	u, err := capability.ParseURL(input, base)
 	if limit := loader.AsLimit(err); limit != nil {
 		r.exceed("TypeError", "Invalid URL: %s", limit.Message)
 	}
@@ -32,26 +105,27 @@ func (r *Realm) mustParseURL(input goja.Value, base *capability.URL) *capability
 	return u
 }
 
-func (r *Realm) parseURL(c goja.FunctionCall) goja.Value {
-	var base *capability.URL
-	if !goja.IsUndefined(c.Argument(1)) {
-		base = r.mustParseURL(c.Argument(1), nil)
-	}
-	return r.urlComponents(r.mustParseURL(c.Argument(0), base))
-}
-
-func (r *Realm) setURL(c goja.FunctionCall) goja.Value {
-	u, component, value := r.mustParseURL(c.Argument(0), nil), c.Argument(1).String(), c.Argument(2).String()
+// setComponent changes a copy. Parsing that copy also bounds the URL's growth.
+func (r *Realm) setComponent(u *urlState, set func(*capability.URL, string), value string) {
+	changed := r.mustParseURL(u.href, nil)
 	r.must(capability.CheckURLLength(value))
-	urlSetters[component](u, value)
-	return r.urlComponents(u)
+	set(changed, value)
+	u.parsedURL = newParsedURL(changed)
 }
 
-func (r *Realm) urlComponents(u *capability.URL) goja.Value {
-	return r.newObject(members{
-		"href": u.Href(false), "origin": urlOrigin(u), "protocol": u.Protocol(), "username": u.Username(), "password": u.Password(),
-		"host": u.Host(), "hostname": u.Hostname(), "port": u.Port(), "pathname": u.Pathname(), "search": u.Search(), "hash": u.Hash(),
-	})
+// synced applies the changes of searchParams. That waits until they are needed, so appending many is not quadratic.
+func (r *Realm) synced(u *urlState) *urlState {
+	if u.params != nil && u.params.isChanged {
+		u.params.isChanged = false
+		r.setComponent(u, (*capability.URL).SetSearch, formatQuery(u.params.pairs))
+	}
+	return u
+}
+
+func (u *urlState) resetParams() {
+	if u.params != nil {
+		*u.params = searchParams{pairs: parseQuery(u.Search())}
+	}
 }
 
 func urlOrigin(u *capability.URL) string {

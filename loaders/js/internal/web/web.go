@@ -1,7 +1,7 @@
 // Package web provides the standard web APIs to scripts, and patches the
 // built-in objects where the engine differs from the language. parts.go lists them.
 //
-// Classes are JavaScript, and work on bytes is Go. All I/O goes through a Host.
+// The classes that most calls use are Go, as is all work on bytes. The others are JavaScript. All I/O goes through a Host.
 // Each part is installed when a script first names it, because installing them
 // all would take longer than most scripts do.
 package web
@@ -34,6 +34,7 @@ type Platform struct {
 
 	byName   map[string]compiledPart
 	byGlobal map[string]string // the name of the part that exports each global
+	classes  [classCount]*class
 	preload  []string
 	patterns *patternCache
 
@@ -69,7 +70,7 @@ var basePlatforms = map[bool]func() *Platform{false: sync.OnceValue(newBasePlatf
 
 func newBasePlatform() *Platform {
 	allowDeepBacktracking()
-	p := &Platform{byName: map[string]compiledPart{}, byGlobal: map[string]string{}}
+	p := &Platform{byName: map[string]compiledPart{}, byGlobal: map[string]string{}, classes: classes()}
 	for _, part := range parts() {
 		p.byName[part.name] = compiledPart{part, lazyProgram(part.script())}
 		for _, name := range part.globals {

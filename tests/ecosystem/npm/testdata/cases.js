@@ -1,7 +1,8 @@
-/** Returns a load function that runs named cases. A case that throws fails the load. */
+/** Returns a load function that runs named cases. A key that is a name selects that case. A case that throws fails the load. */
 export const suite = (cases) => async (key, ctx) => {
   const results = {}
   for (const [name, run] of Object.entries(cases)) {
+    if (Object.hasOwn(cases, key) && key !== name) continue
     try {
       results[name] = await run(ctx.settings.base, ctx)
     } catch (error) {

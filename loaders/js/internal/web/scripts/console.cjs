@@ -33,6 +33,7 @@ function inspect(value, parents = []) {
   if (parents.includes(value)) return "[Circular]";
   const tag = Object.prototype.toString.call(value).slice(8, -1);
   if (parents.length === maxDepth) return `[${tag}]`;
+  if (Object.hasOwn(value, Symbol.toStringTag) && Object.hasOwn(value, "constructor")) return "{}"; // a class's prototype has no state
   const object = Object(value);
   /** @param {unknown} child */
   const nested = (child) => inspect(child, [...parents, value]);

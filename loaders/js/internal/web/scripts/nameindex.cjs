@@ -1,4 +1,4 @@
-// Finds the entries of a URLSearchParams or a FormData by name, so that a loop over all names takes linear time.
+// Finds the entries of a FormData by name, so that a loop over all names takes linear time.
 
 /** An index costs as much as a few searches, and each removal needs a new one. */
 const searchesBeforeIndex = 8;

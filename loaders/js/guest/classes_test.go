@@ -1,0 +1,86 @@
+package guest_test
+
+import (
+	"testing"
+
+	"github.com/cocache/cocache/loaders/js/guest"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+// TestFetchClasses has the behavior in which cocache differs from Node.js on purpose. tests/ecosystem/npm compares the rest.
+func TestFetchClasses(t *testing.T) {
+	for _, tt := range []struct{ name, body, want string }{
+		{"headers behind a proxy", `return new Proxy(new Headers({ a: 1 }), {}).get("a")`, `"1"`},
+		{"an heir of headers", `return [...Object.create(new Headers({ a: 1 }))]`, `[["a","1"]]`},
+		{"a body behind a proxy", `return new Proxy(new Response("a"), {}).text()`, `"a"`},
+		{"a fetched response behind a proxy", `return new Proxy(await fetch(key), {}).clone().status`, `200`},
+		{"bound members", `const { text, headers: { get } } = await fetch(key); return [(await text()).length, get("ETag"), get("a b")]`, `[1024,"1",null]`},
+		{"the head of a fetched response", `return Object.keys(await fetch(key))`, `["status","ok","url","statusText","redirected","type"]`},
+		{"entries of ctx.fetch", `const pairs = (await ctx.fetch(key)).headers.entries(); return [pairs, pairs.next().value]`, `[[["etag","1"]],["etag","1"]]`},
+		{"cf", `return new Request(new Request(key, { cf: { a: 1 } })).clone().cf`, `{"a":1}`},
+		{"logging a prototype", `console.log(Headers.prototype, URL.prototype); return 1`, `1`},
+		{"fresh prototypes", `const { get } = Headers.prototype; Headers.prototype.get = null; return typeof get`, `"function"`},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := compileLoad(t, tt.body)
+			for range 2 {
+				if got := loadValue(t, s, &cannedHost{}, "http://origin.test/"); got != tt.want {
+					t.Errorf("got %s, want %s", got, tt.want)
+				}
+			}
+		})
+	}
+}
+
+// The first of typicalCalls is a load function, and the others are fetch handlers with about the same work.
+var typicalCalls = []struct{ name, method string }{
+	{"load", `async load(key, ctx) { return { key, data: await (await ctx.fetch("http://origin.test/" + key)).json() } }`},
+	{"constant", `fetch() { return new Response("a") }`},
+	{"json", `async fetch(request) {
+		const { pathname } = new URL(request.url)
+		const data = await (await fetch("http://origin.test" + pathname)).json()
+		return Response.json({ pathname, data }, { headers: { "cache-control": "max-age=60" } }) }`},
+	{"proxy", `async fetch(request) {
+		const url = new URL(request.url)
+		url.hostname = "origin.test"
+		const fetched = await fetch(new Request(url, request)), response = new Response(fetched.body, fetched)
+		response.headers.set("cache-control", "max-age=60")
+		return response }`},
+}
+
+// freshCall returns a function that calls the only method of a script in a fresh runtime.
+func freshCall(t testing.TB, method string) func() {
+	program, err := guest.Compile("a.js", []byte("export default {"+method+"}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &guest.Script{Program: program, Codec: "json", MaxOutput: 1 << 20}
+	call := guest.Call{Requests: []loader.Request{{Key: "items/1"}}, URL: "http://cache.test/items/1"}
+	return func() {
+		if _, err := s.Run(t.Context(), &cannedHost{}, call); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// A call that installs the classes for streams or events allocates several times as much.
+func TestHandlersInstallLittle(t *testing.T) {
+	load := testing.AllocsPerRun(3, freshCall(t, typicalCalls[0].method))
+	for _, handler := range typicalCalls[1:] {
+		if got := testing.AllocsPerRun(3, freshCall(t, handler.method)); got > 4*load {
+			t.Errorf("%s: %v allocations, want at most four times the %v of a load function", handler.name, got, load)
+		}
+	}
+}
+
+func BenchmarkHandler(b *testing.B) {
+	for _, bb := range typicalCalls {
+		b.Run(bb.name, func(b *testing.B) {
+			call := freshCall(b, bb.method)
+			b.ReportAllocs()
+			for b.Loop() {
+				call()
+			}
+		})
+	}
+}
