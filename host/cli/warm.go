@@ -197,7 +197,7 @@ func (w *warmer) settle(ctx context.Context, keys []string, items []warmItem) (e
 	for attempts, repeated := 1, false; ; attempts, repeated = attempts+1, true {
 		var again []string
 		for n, item := range items {
-			inRedis := item.Status == http.StatusOK && item.TTL != nil && item.TTL != 0.0
+			inRedis := item.Status == http.StatusOK && item.TTL.Left != 0
 			switch {
 			case inRedis && (item.Source == "loader" || repeated): // the earlier read caused the load
 				r.Stored++

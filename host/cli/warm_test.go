@@ -15,8 +15,10 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/health"
+	"github.com/cocache/cocache/host/internal/api/jsonform"
 	"github.com/cocache/cocache/host/internal/api/problem"
 	"github.com/cocache/cocache/host/internal/server/admin/client"
+	"github.com/cocache/cocache/runtime/policy"
 )
 
 func parseKeys(data []byte) ([]string, error) {
@@ -91,7 +93,7 @@ func FuzzKeyList(f *testing.F) {
 	})
 }
 
-var loadedItem = warmItem{Status: 200, Source: "loader", TTL: 60.0}
+var loadedItem = warmItem{Status: 200, Source: "loader", TTL: jsonform.TTL{Left: time.Minute, IsSet: true}}
 
 func refusal(status int, code string, retryAfter time.Duration) error {
 	return &client.Problem{Body: problem.Body{Status: status, Code: code}, RetryAfter: retryAfter}
@@ -100,7 +102,7 @@ func refusal(status int, code string, retryAfter time.Duration) error {
 func TestWarmCountsEachKeyOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		cached, unstored := warmItem{Status: 200, Source: "l1", TTL: "forever"}, warmItem{Status: 200, Source: "loader", TTL: 0.0}
+		cached, unstored := warmItem{Status: 200, Source: "l1", TTL: jsonform.TTL{Left: policy.Forever, IsSet: true}}, warmItem{Status: 200, Source: "loader", TTL: jsonform.TTL{IsSet: true}}
 		replies := map[string][]warmItem{ // a further read of a key would panic
 			"new": {loadedItem}, "old": {cached}, "gone": {{Status: 404}}, "broken": {{Status: 502, Code: "loader-failed", Detail: "boom"}},
 			"leased": {unstored, cached}, "busy": {{Status: 503}, loadedItem}, "never": slices.Repeat([]warmItem{unstored}, 2+maxWarmAttempts),

@@ -6,11 +6,12 @@
 package jsonform
 
 import (
-	"encoding/json"
 	"errors"
+	"strconv"
 	"unicode/utf8"
 
 	"github.com/cocache/cocache/host/internal/api/target"
+	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
@@ -24,11 +25,13 @@ type Name struct {
 func NameOf(bytes string) Name { return Name{bytes, !utf8.ValidString(bytes)} }
 
 // MarshalJSON repeats the form.
-func (n Name) MarshalJSON() ([]byte, error) {
+func (n Name) MarshalJSON() ([]byte, error) { return n.appendTo(nil), nil }
+
+func (n Name) appendTo(out []byte) []byte {
 	if n.Binary {
-		return json.Marshal(map[string]string{"b64": target.EncodeB64(n.Bytes)})
+		return append(appendB64(append(out, `{"b64":"`...), n.Bytes), `"}`...)
 	}
-	return json.Marshal(n.Bytes)
+	return appendString(out, n.Bytes)
 }
 
 // UnmarshalJSON accepts both forms.
@@ -47,6 +50,15 @@ func (n *Name) Read(d Document, what string) error {
 	}, "b64")
 	n.Binary = !isText
 	return err
+}
+
+// ReadElement reads a name that is an array's element. Errors call it array[index].
+func (n *Name) ReadElement(d Document, array string, index int) error {
+	if d.dec.PeekKind() == '"' { // which cannot fail, so it needs no description
+		*n = Name{Bytes: d.token().String()}
+		return nil
+	}
+	return n.Read(d, array+"["+strconv.Itoa(index)+"]")
 }
 
 // readB64 reads base64url as paths have it.
@@ -119,7 +131,7 @@ func (v *Value) Read(d Document) error {
 func (v Value) Fits() bool {
 	switch v.Form {
 	case JSON:
-		return json.Valid([]byte(v.Bytes))
+		return codec.ValidJSONString(v.Bytes)
 	case Text:
 		return utf8.ValidString(v.Bytes)
 	default:

@@ -107,7 +107,7 @@ func (c *call) answerRead(keys []jsonform.Name, found []cache.Item, want cache.W
 	left, full := c.limits.MaxBatchBytes, false
 	for i, key := range keys {
 		c.client.TakeTurn(c.kind, 2) // an estimate: encoding an item counts as reading two keys
-		answer, value := c.readItem(key, found[i], want)
+		answer, value := c.readItem(key, &found[i], want)
 		left -= int64(len(value.Bytes))
 		if full = full || left < 0; full {
 			answer, value = c.failed(key, problem.TooLarge("batch-too-large", "limits.max-batch-bytes", c.limits.MaxBatchBytes)), jsonform.Value{}
@@ -119,9 +119,9 @@ func (c *call) answerRead(keys []jsonform.Name, found []cache.Item, want cache.W
 }
 
 // readItem is one key's part of the answer; the value has no form when there is none.
-func (c *call) readItem(key jsonform.Name, found cache.Item, want cache.Want) (answer jsonform.Item, value jsonform.Value) {
+func (c *call) readItem(key jsonform.Name, found *cache.Item, want cache.Want) (answer jsonform.Item, value jsonform.Value) {
 	isResponse := found.Lookup.ContentType == httpvalue.ContentType
-	if found.Err == nil {
+	if found.Err == nil && isResponse {
 		found.Lookup, found.Err = found.Lookup.Content(policy.Raw)
 	}
 	if found.Err != nil {
@@ -141,7 +141,7 @@ func (c *call) readItem(key jsonform.Name, found cache.Item, want cache.Want) (a
 		answer, value = c.failed(key, refused), jsonform.Value{}
 	}
 	if answer.Status == http.StatusOK || answer.Status == http.StatusNotFound {
-		answer.Source, answer.TTL = found.Lookup.Source.String(), jsonform.Seconds(found.Lookup.TTL)
+		answer.Source, answer.TTL = found.Lookup.Source.String(), jsonform.TTL{Left: found.Lookup.TTL, IsSet: true}
 		answer.CacheStatus = httpmsg.CacheStatus(found.Lookup)
 		answer.Version = version(c.space, found.Lookup)
 	}

@@ -1,10 +1,13 @@
 package httpapi_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +47,31 @@ func TestBatchGet(t *testing.T) {
 			`{"key":"t","status":502,"code":"loader-failed","detail":"loader failed: no","loaderCode":"E"},`+
 			`{"key":"a",`+l2+`,"value":{"json":`+odd+`}},{"key":{"b64":"YQ"},`+l2+`,"value":{"json":`+odd+`}},{"key":"",`+l2+`,"value":{"json":0}}]}`)
 	wantBody(t, post(handler(f, policy.JSON), "get", `{"keys":[]}`), `{"items":[]}`)
+}
+
+// allHits answers every key of a batch without recording it.
+type allHits struct{ *fake }
+
+func (allHits) GetAll(_ context.Context, keys []string) []cache.Item {
+	return slices.Repeat([]cache.Item{value("some text")}, len(keys))
+}
+
+func TestBatchGetAllocatesAKeyAndItsStatus(t *testing.T) {
+	const keys = 500
+	f := &fake{}
+	namespaces := one(f, policy.String)
+	namespaces["n"].Reader = allHits{f}
+	h := handler(f, policy.String, func(o *httpapi.Options) { o.Namespaces = namespaces })
+	body := `{"keys":[` + strings.Repeat(`"user:7",`, keys-1) + `"user:7"]}`
+	if got := strings.Count(bodyOf(t, post(h, "get", body)), `{"text":"some text"}`); got != keys {
+		t.Fatalf("%d of %d keys have their value", got, keys)
+	}
+	each := testing.AllocsPerRun(5, func() {
+		h.ServeHTTP(httptest.NewRecorder(), request("POST", batch+"get", body, "Content-Type: application/json"))
+	}) / keys
+	if each > 2.5 {
+		t.Errorf("%.1f allocations for each key", each)
+	}
 }
 
 func TestBatchGetByCodec(t *testing.T) {

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"errors"
-	"strconv"
 
 	"github.com/cocache/cocache/host/internal/api/httpmsg"
 	"github.com/cocache/cocache/host/internal/api/jsonform"
@@ -93,10 +92,8 @@ func (c *call) readNames(called string, most bound, further func(jsonform.Docume
 			if err := most.oneMore(len(all)); err != nil {
 				return err
 			}
-			var n jsonform.Name
-			err := n.Read(d, called+"["+strconv.Itoa(len(all))+"]")
-			all = append(all, n)
-			return err
+			all = append(all, jsonform.Name{})
+			return all[len(all)-1].ReadElement(d, called, len(all)-1)
 		})
 	}
 	err := d.Object("the body", known, called)
