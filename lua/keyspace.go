@@ -2,11 +2,9 @@ package lua
 
 import _ "embed"
 
-// The scripts behind read-modify-write operations and key listings.
+// The script behind read-modify-write operations.
 var (
 	//go:embed swap.lua
 	swapSource string
 	Swap       = withIncludes(swapSource)
-	//go:embed classify.lua
-	Classify string
 )

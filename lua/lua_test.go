@@ -18,7 +18,7 @@ var scripts = map[string]string{
 	"transfer": Transfer, "delete": Delete, "put-if-match": PutIfMatch, "put-if-newer": PutIfNewer, "drop-if-newer": DropIfNewer,
 	"set-read": SetRead, "set-add": SetAdd, "set-remove": SetRemove, "set-replace": SetReplace,
 	"witness": Witness, "tag": Tag, "expire-tag": ExpireTag, "tag-expiry": TagExpiry, "journal": Journal, "retain": Retain, "expire": Expire, "outline": Outline, "discard": Discard,
-	"swap": Swap, "classify": Classify, "invalidate-copies": InvalidateCopies, "prefixes": Prefixes,
+	"swap": Swap, "invalidate-copies": InvalidateCopies, "prefixes": Prefixes,
 }
 
 func TestEveryFileIsEmbeddedUnderItsVerb(t *testing.T) {

@@ -35,6 +35,9 @@ func TestCleanupFreesObsoleteEntries(t *testing.T) {
 			a := w.instance(append([]func(*cache.Options){tagged}, options...)...)
 			a.get(w.t, "k")
 			w.expectFreed(a.Cache, "n", 0, "k")
+			if got, want := len(a.listed(w.t)) == 1, w.state("k") == "V"; got != want {
+				w.t.Errorf("the valid entry is listed: %t, want %t", got, want)
+			}
 			a.invalidateTag(w.t, "t")
 			return a
 		}
@@ -56,7 +59,12 @@ func TestCleanupFreesObsoleteEntries(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				w.source.set("k", strings.Repeat("v", 10_000))
-				w.expectFreed(outdate(w).Cache, "n", 1, "missing", "k")
+				a := outdate(w)
+				w.command("SADD", "cocache:{}n:foreign", "member")
+				if keys := a.listed(w.t); len(keys) > 0 {
+					t.Errorf("%q are listed", keys)
+				}
+				w.expectFreed(a.Cache, "n", 1, "missing", "k")
 				if state := w.state("k"); state != "" {
 					t.Errorf("L1 holds state %q", state)
 				}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -68,59 +67,52 @@ func (k *Keyspace) existing(ctx context.Context, keys []string, match func(key s
 	keys = slices.DeleteFunc(keys, func(key string) bool {
 		return !match(key) || c.checkKey(key) != nil || c.pending.Find(key) != nil
 	})
-	prefixes, err := c.tiers.CurrentPrefixes(ctx)
-	if err != nil {
-		return nil, &ReadError{err}
-	}
-	summaries, err := k.l1.Summarize(ctx, keys)
-	if err != nil {
-		return nil, &ReadError{err}
-	}
-	var found, unverified []string
-	olderFormatsInvalid := c.verifier.Superseded(&entry.Entry{})
-	for i, s := range summaries {
-		switch {
-		case c.policy.Type == policy.SetStore:
-			if s.Kind == l1.ForeignType {
-				found = append(found, keys[i])
+	var found []string
+	for some := range slices.Chunk(keys, headsPerTrip) {
+		exists, err := k.haveValues(ctx, some)
+		if err != nil {
+			return nil, &ReadError{err}
+		}
+		for i, key := range some {
+			if exists[i] {
+				found = append(found, key)
 			}
-		case s.Kind != l1.Hit || !c.rules.Reads(s.Codec):
-		case s.Format >= entry.Extended:
-			unverified = append(unverified, keys[i])
-		case !olderFormatsInvalid && !prefixes.Obsoletes(keys[i], ""):
-			found = append(found, keys[i])
 		}
 	}
-	valid, err := k.verified(ctx, prefixes, unverified)
-	return append(found, valid...), err
+	return found, nil
 }
 
-// verified reads whole entries, and returns the keys of those that no tag, dependency,
-// prefix or generation has invalidated.
-func (k *Keyspace) verified(ctx context.Context, prefixes *invalidation.Record, keys []string) (valid []string, err error) {
-	c := k.cache
-	ask := l1.Ask{MaxValueBytes: c.policy.Limits.MaxValueBytes, MaxBatchBytes: max(c.policy.Limits.MaxBatchBytes, c.policy.Limits.MaxValueBytes)}
-	for len(keys) > 0 {
-		replies := k.l1.ReadAll(buffers.WithHolder(ctx, nil), keys, ask) // the values are not part of an answer
-		for i := range replies {
-			witness.ApplyRecord(prefixes, keys[i], &replies[i])
+// headsPerTrip bounds the memory of a listing, because an entry's head has all its tags and dependencies.
+const headsPerTrip = 200
+
+// haveValues reports for each key whether it has a set, or a value that no tag, dependency, prefix or
+// generation has invalidated. It transfers no values.
+func (k *Keyspace) haveValues(ctx context.Context, keys []string) ([]bool, error) {
+	c, exists := k.cache, make([]bool, len(keys))
+	if c.policy.Type == policy.SetStore {
+		sizes, err := k.l1.SetSizes(ctx, keys)
+		for i, size := range sizes {
+			exists[i] = size > 0
 		}
-		c.verifier.Verify(ctx, replies)
-		var deferred []string
-		for i := range replies {
-			switch r := &replies[i]; {
-			case errors.Is(r.Err, l1.ErrTooMuch) && len(deferred) < len(keys)-1: // each round must get shorter
-				deferred = append(deferred, keys[i])
-			case errors.Is(r.Err, errPending):
-			case r.Err != nil:
-				return nil, &ReadError{r.Err}
-			case c.rules.Classify(&r.Reading) == l1.Hit && r.Reading.Entry.State == entry.Value:
-				valid = append(valid, keys[i])
-			}
-		}
-		keys = deferred
+		return exists, err
 	}
-	return valid, nil
+	prefixes, err := c.tiers.CurrentPrefixes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	replies := k.l1.ReadHeads(ctx, keys)
+	for i := range replies {
+		witness.ApplyRecord(prefixes, keys[i], &replies[i])
+	}
+	c.verifier.Verify(ctx, replies)
+	for i := range replies {
+		r := &replies[i]
+		if r.Err != nil && !errors.Is(r.Err, errPending) {
+			return nil, r.Err
+		}
+		exists[i] = r.Err == nil && c.rules.Classify(&r.Reading) == l1.Hit && r.Reading.Entry.State == entry.Value
+	}
+	return exists, nil
 }
 
 // Delete invalidates a key of a cache and reports atomically whether it had a value. It leaves no

@@ -15,7 +15,7 @@ import (
 
 var allScripts = []*script.Script{script.Read, script.Fill, script.Release, script.Reclaim, script.Put, script.Invalidate, script.Probe,
 	script.Transfer, script.Delete, script.PutIfMatch, script.PutIfNewer, script.DropIfNewer, script.SetRead, script.SetAdd, script.SetRemove, script.SetReplace,
-	script.Witness, script.Tag, script.Journal, script.Retain, script.Expire, script.Outline, script.Discard, script.Swap, script.Classify,
+	script.Witness, script.Tag, script.Journal, script.Retain, script.Expire, script.Outline, script.Discard, script.Swap,
 	script.InvalidateCopies, script.Prefixes, script.TagExpiry, script.ExpireTag}
 
 func TestCallersKeepTheContractOfTheirScript(t *testing.T) {

@@ -42,6 +42,9 @@ func (n *Namespace) ReadHeads(ctx context.Context, keys []string) []Outcome {
 
 // setHead sets the zero outcome from the start of an entry, or returns the length that it takes for that.
 func (o *Outcome) setHead(start string, now int64, readErr error) (needed int) {
+	if classify(readErr).WrongType {
+		return 0
+	}
 	if readErr != nil {
 		o.Err = readErr
 		return 0

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/redis/rueidis"
@@ -139,6 +140,29 @@ func TestGetAllIsOneTrip(t *testing.T) {
 	})
 	if got.commands != len(keys)+1 || got.trips > 5 { // the write buffer may fill in between
 		t.Errorf("%d commands in %d writes, want %d in at most 5; the server ran %v", got.commands, got.trips, len(keys)+1, got.all)
+	}
+}
+
+// TestListingRunsNoScriptPerKey holds that a listing costs Redis one plain command for each key.
+func TestListingRunsNoScriptPerKey(t *testing.T) {
+	s := redistest.Start(t)
+	w := &wire{address: s.Addr}
+	c := openCache(t, s, neverLoads, wired(w))
+	items := makeItems(500, 100)
+	c.fill(t, items)
+	keyspace := cache.NewKeyspace(c.Cache, c.client.Namespace(namespace, entry.NewNodeID()))
+	listed := 0
+	got := count(t, s, w, 1, func(int) {
+		err := keyspace.Each(background, func(string) bool { return true }, func(keys []string) error {
+			listed += len(keys)
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+	if listed != len(items) || got.commands > len(items)+30 {
+		t.Errorf("%d of %d keys were listed; the server ran %v", listed, len(items), got.all)
 	}
 }
 

@@ -100,8 +100,6 @@ var (
 	Swap = New("swap", lua.Swap,
 		[]string{"not-after", "channel", "frame", "revision", "ttl", "at", "state", "tail", "grace", "writer"},
 		Replies{TagLate: now, TagDone: now, TagConflict: {"now", "revision"}})
-	Classify = New("classify", lua.Classify, []string{"not-after"},
-		Replies{TagLate: now, TagValue: {"now", "format", "codec"}, TagForeignType: now, TagMiss: now})
 	Journal = New("journal", lua.Journal,
 		[]string{"not-after", "op", "data", "capacity"},
 		Replies{TagLate: now, TagValue: {"now", "data"}, TagMiss: now, TagDone: now})

@@ -143,6 +143,29 @@ func setSize(ctx context.Context, client *Client, name string) (size int64, err 
 	return size, nil
 }
 
+// SetSizes returns the number of members of each key. It is below 1 for a key that is not a set.
+func SetSizes(ctx context.Context, client *Client, names []string) ([]int64, error) {
+	queries := make([]numberQuery, len(names))
+	for i, name := range names {
+		queries[i] = numberQuery{op: "scard", key: name}
+	}
+	return numbers(ctx, client, queries)
+}
+
+// HasMembers reports for each text whether the set has it. SMISMEMBER would need another ACL rule.
+func HasMembers(ctx context.Context, client *Client, name string, list []string) ([]bool, error) {
+	queries := make([]numberQuery, len(list))
+	for i, member := range list {
+		queries[i] = numberQuery{op: "sismember", key: name, member: member}
+	}
+	replies, err := numbers(ctx, client, queries)
+	has := make([]bool, len(replies))
+	for i, reply := range replies {
+		has[i] = reply == 1
+	}
+	return has, err
+}
+
 // numberQuery is a STRLEN, SCARD or SISMEMBER command.
 type numberQuery struct{ op, key, member string }
 
@@ -164,7 +187,11 @@ func (q numberQuery) build(b rueidis.Builder) rueidis.Completed {
 func numbers(ctx context.Context, client *Client, queries []numberQuery) ([]int64, error) {
 	all := make([]int64, 0, len(queries))
 	for batch := range slices.Chunk(queries, BatchCommands) {
-		results, errs := Do(ctx, client, 0, batch, sendNumberQueries)
+		bytes := 0
+		for _, q := range batch {
+			bytes += len(q.key) + len(q.member)
+		}
+		results, errs := Do(ctx, client, bytes, batch, sendNumberQueries)
 		for _, err := range errs {
 			if err != nil {
 				return nil, err
