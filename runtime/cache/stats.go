@@ -101,6 +101,18 @@ func (c *Cache) recordRead(item *Item, took time.Duration) {
 	c.observer.Read(item.Lookup.Source, took)
 }
 
+// CountAgain counts a finished read that many more times, because it answers as many more questions.
+func (c *Cache) CountAgain(key string, item *Item, took time.Duration, times int) {
+	for range times {
+		c.keyStats.Read(key)
+		if item.Lookup.Source == FromL2 {
+			c.countHit(&item.Lookup)
+		} else {
+			c.recordRead(item, took)
+		}
+	}
+}
+
 // CountRead counts the outcome of a read. Call it only with Options.HTTP.
 func (c *Cache) CountRead(found *Lookup, err error) {
 	c.CountReadAs(found, err, func(why cause.Cause) cause.Cause { return why })

@@ -296,7 +296,7 @@ var setBehaviours = []behaviour{
 			w.Errorf("reads %+v, %v", r, err)
 		}
 		for member, there := range map[string]bool{"member 7": true, "member x": false} {
-			if found, err := sets.Contains(ctx, "k", member); found != there || err != nil {
+			if found, err := sets.ContainsEach(ctx, "k", []string{member}); err != nil || found[0] != there {
 				w.Error(member, found, err)
 			}
 		}

@@ -148,15 +148,14 @@ func setArgs(list []string, life time.Duration, options ...string) []string {
 	return slices.Concat([]string{"p" + ttl(life)}, options, []string{packed.String()})
 }
 
-// Contains asks Redis for one member of a set that is too big to copy.
-func (s Sets) Contains(ctx context.Context, key, member string) (bool, error) {
-	m, err := s.client.redis.Query(ctx, "sismember", func(b rueidis.Builder) rueidis.Completed {
-		return b.Sismember().Key(s.prefix + key).Member(member).Build()
-	})
+// ContainsEach asks Redis for members of a set that is not copied.
+func (s Sets) ContainsEach(ctx context.Context, key string, list []string) ([]bool, error) {
+	release, err := s.bulk.Acquire(ctx, len(list)*len(key)+transport.Length(list))
 	if err != nil {
-		return false, err
+		return nil, s.client.redis.Wrap("sismember", err)
 	}
-	return m.AsBool()
+	defer release()
+	return transport.HasMembers(ctx, s.client.redis, s.prefix+key, list)
 }
 
 // Size asks Redis for the number of members of a set that is too big to copy.

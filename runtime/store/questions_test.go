@@ -17,7 +17,7 @@ import (
 // watchedSets counts what Redis sends.
 type watchedSets struct {
 	l1.Sets
-	reads, copies, pages int
+	reads, copies, pages, pipelines int
 }
 
 func (s *watchedSets) Read(ctx context.Context, key string, ask l1.Ask) (l1.Reading, error) {
@@ -126,6 +126,45 @@ func TestMembersStopsAtTheLimitOfABatch(t *testing.T) {
 			_, err := s.Members(ctx, "k")
 			if invalid, ok := errors.AsType[*cache.InvalidError](err); !ok || invalid.Limit != "limits.max-batch-bytes" || redis.pages > 1 {
 				t.Errorf("%d members: %v after %d pages", size, err, redis.pages)
+			}
+		})
+	}
+}
+
+func (s *watchedSets) ContainsEach(ctx context.Context, key string, list []string) ([]bool, error) {
+	s.pipelines++
+	return s.Sets.ContainsEach(ctx, key, list)
+}
+
+func TestManyMembersAreAskedTogether(t *testing.T) {
+	asked := numbered(200, 400)
+	for _, test := range []struct{ size, reads, pipelines, copies int }{
+		{size: 0, reads: 1},
+		{size: l1.SmallSet, reads: 1, copies: 1},
+		{size: 300, reads: 3, pipelines: 2, copies: 1}, // two calls have cost as much as a copy
+		{size: l1.WholeSet + 1, reads: 1, pipelines: 5},
+	} {
+		bubble(t, func(w *world) {
+			members := numbered(0, test.size)
+			s, redis := w.watchedSet(members, policy.Limits{})
+			want := make([]bool, len(asked))
+			for i, member := range asked {
+				_, want[i] = slices.BinarySearch(members, member)
+			}
+			for range 5 {
+				if got, err := s.ContainsEach(ctx, "k", asked); err != nil || !slices.Equal(got, want) {
+					t.Fatalf("%d members: got %v, %v", test.size, got, err)
+				}
+			}
+			if redis.reads != test.reads || redis.pipelines != test.pipelines || redis.copies != test.copies {
+				t.Errorf("%d reads, %d pipelines and %d copies, want %+v", redis.reads, redis.pipelines, redis.copies, test)
+			}
+			var counted uint64
+			for _, n := range s.Stats().Reads {
+				counted += n
+			}
+			if counted != 5*uint64(len(asked)) {
+				t.Errorf("%d members: %d reads were counted, want one for each member", test.size, counted)
 			}
 		})
 	}

@@ -194,6 +194,7 @@ type Sets interface {
 	Scan(ctx context.Context, key string, cursor uint64, count int) (members []string, next uint64, err error)
 	Size(ctx context.Context, key string) (int, error)
 	Contains(ctx context.Context, key, member string) (bool, error)
+	ContainsEach(ctx context.Context, key string, members []string) ([]bool, error)
 	Add(ctx context.Context, key string, members []string, ttl time.Duration) (changed int, err error)
 	Remove(ctx context.Context, key string, members []string, ttl time.Duration) (changed int, err error)
 	Replace(ctx context.Context, key string, members []string, ttl time.Duration) error

@@ -37,6 +37,10 @@ func (f members) Contains(_ context.Context, key, member string) (bool, error) {
 	return member == "m", f.did("contains", key, member)
 }
 
+func (members) ContainsEach(context.Context, string, []string) ([]bool, error) {
+	panic("nobody asks for it")
+}
+
 func (f members) Add(_ context.Context, key string, members []string, ttl time.Duration) (int, error) {
 	return 2, f.did("add", key, members, ttl)
 }

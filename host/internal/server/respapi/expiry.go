@@ -121,11 +121,13 @@ func (k *call) setExpiry(expiry cache.Expiry, conditions expireConditions) (repl
 }
 
 // flag is the reply 1 or 0.
-func flag(set bool) reply {
+func flag(set bool) reply { return number(bit(set)) }
+
+func bit(set bool) int {
 	if set {
-		return number(1)
+		return 1
 	}
-	return number(0)
+	return 0
 }
 
 // expireTime is EXPIRETIME or PEXPIRETIME.

@@ -1,7 +1,6 @@
 package respapi
 
 import (
-	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -48,8 +47,11 @@ func (k *call) size() (reply, error) {
 }
 
 func (k *call) contains() (reply, error) {
-	found, err := k.lookFor(string(k.args[0]))
-	return number(found), err
+	has, err := k.space.Sets.Contains(k.ctx, k.key, string(k.args[0]))
+	if err != nil {
+		return nil, k.fault(k.space, err)
+	}
+	return flag(has), nil
 }
 
 func (k *call) containsEach() (reply, error) {
@@ -57,29 +59,16 @@ func (k *call) containsEach() (reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, errs := make([]int, len(members)), make([]error, len(members))
-	spread(len(members), func(i int) { found[i], errs[i] = k.lookFor(members[i]) })
-	if err := cmp.Or(errs...); err != nil {
-		return nil, err
+	found, err := k.space.Sets.ContainsEach(k.ctx, k.key, members)
+	if err != nil {
+		return nil, k.fault(k.space, err)
 	}
 	return func(w *resp.Writer) {
 		w.Array(len(found))
-		for _, n := range found {
-			w.Int(n)
+		for _, has := range found {
+			w.Int(bit(has))
 		}
 	}, nil
-}
-
-// lookFor answers 1 for a member of the set and 0 for none.
-func (k *call) lookFor(member string) (int, error) {
-	held, err := k.space.Sets.Contains(k.ctx, k.key, member)
-	switch {
-	case err != nil:
-		return 0, k.fault(k.space, err)
-	case held:
-		return 1, nil
-	}
-	return 0, nil
 }
 
 func (k *call) members() (reply, error) {
