@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,13 +33,22 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 	began := time.Now()
 	items := make([]Item, len(keys))
 	first := make(map[string]int, len(keys))
-	var reads []read
+	for i, key := range slices.Backward(keys) {
+		first[key] = i
+	}
+	hasRepeats := len(first) < len(keys)
+	buffer := readBuffers.Get().(*[]read)
+	reads := (*buffer)[:0]
+	defer func() {
+		clear(reads)
+		*buffer = reads
+		readBuffers.Put(buffer)
+	}()
 	inLoader := loaderCallOf(ctx) != nil
 	for i, key := range keys {
-		if _, again := first[key]; again {
+		if hasRepeats && first[key] != i {
 			continue
 		}
-		first[key] = i
 		if found := &items[i].Lookup; c.checkL2(ctx, key, inLoader, nil, false, found) {
 			c.countHit(found)
 			continue
@@ -64,13 +74,17 @@ func (c *Cache) GetAll(ctx context.Context, keys []string) []Item {
 		}
 		c.recordRead(item, took)
 	}
-	if len(first) < len(keys) {
+	if hasRepeats {
 		for i, key := range keys {
 			items[i] = items[first[key]]
 		}
 	}
 	return items
 }
+
+// readBuffers has zeroed slices. The reads of a batch would be half of all the bytes that it allocates.
+// A load has a copy of its read, so none is used after GetAll.
+var readBuffers = sync.Pool{New: func() any { return new([]read) }}
 
 // readBytes estimates the memory of a key that a batch reads from L1, unless its value is long.
 const readBytes = 1 << 10

@@ -518,8 +518,11 @@ func (r *read) store(found *Lookup, local *l2.Copy) {
 	if marks != (l2.Marks{}) {
 		local.Marks = new(marks)
 	}
+	if r.tiers.Local().Disabled {
+		return
+	}
 	now := r.l2.Now()
-	if !r.tiers.Local().Disabled && local.Until > now && r.l2.Store(r.key, r.stamp, local) {
+	if local.Until > now && r.l2.Store(r.key, r.stamp, local) {
 		found.LocalTTL = local.Until.Sub(now)
 	}
 }

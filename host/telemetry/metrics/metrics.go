@@ -41,7 +41,9 @@ type Metrics struct {
 	answers  known[answer, answerSeries]
 	outcomes known[[2]string, prometheus.Counter] // of commands
 
-	successfulGets func() prometheus.Counter // creates the series on first use
+	// These create their series on first use.
+	successfulGets func() prometheus.Counter
+	fastReads      func() prometheus.Observer
 }
 
 // New makes the series of a process of that version.
@@ -71,6 +73,7 @@ func New(version string) *Metrics {
 	m.failovers.WithLabelValues("repeat")
 	m.failovers.WithLabelValues("sweep")
 	m.successfulGets = sync.OnceValue(func() prometheus.Counter { return m.commands.WithLabelValues("get", "ok") })
+	m.fastReads = sync.OnceValue(func() prometheus.Observer { return m.scripts.WithLabelValues("glance") })
 	for _, listener := range []string{"http", "resp", "admin"} {
 		m.refused.WithLabelValues(listener)
 	}
@@ -143,6 +146,10 @@ func (m *Metrics) AuthFailed(listener string) { m.refused.WithLabelValues(listen
 
 // Script implements l1.Observer.
 func (m *Metrics) Script(verb string, took time.Duration) {
+	if verb == "glance" { // a batch has one for each key, and the lookup costs more than the rest
+		m.fastReads().Observe(took.Seconds())
+		return
+	}
 	m.scripts.WithLabelValues(verb).Observe(took.Seconds())
 }
 

@@ -174,7 +174,13 @@ func send(ctx context.Context, conn *Conn, reads []getRange) ([]BatchValue, []er
 	}
 	commands := make(rueidis.Commands, 0, len(reads)+len(timed))
 	for _, read := range reads {
-		commands = append(commands, conn.B().Arbitrary("GETRANGE").Keys(read.key).Args("0", read.end).Build())
+		command := conn.B().Arbitrary("GETRANGE")
+		if conn.Cluster {
+			command = command.Keys(read.key)
+		} else { // Keys would compute the slot, which only a cluster needs
+			command = command.Args(read.key)
+		}
+		commands = append(commands, command.Args("0", read.end).Build())
 	}
 	for _, read := range timed {
 		commands = append(commands, conn.B().Time().Build().SetSlot(read.key))

@@ -63,7 +63,9 @@ type part struct {
 
 // outcome is what became of one key.
 type outcome struct {
-	cache.Item
+	Err   error
+	kind  cache.Kind // of a read
+	value string
 	count int // what it adds to a sum
 }
 
@@ -118,13 +120,7 @@ func (k *call) run() (r reply, err error) {
 // runAll runs a command in all its namespaces side by side. What was done stays done when
 // a key fails.
 func (k *call) runAll() (reply, error) {
-	all := make([]outcome, k.keys)
-	spread(len(k.parts), func(i int) {
-		p := k.parts[i]
-		for j, o := range k.cmd.many[p.space.Kind](k, p) {
-			all[p.at[j]] = o
-		}
-	})
+	all := k.runParts()
 	if err := k.failure(all); err != nil {
 		k.failedIn = k.parts[0].space
 		first := slices.IndexFunc(all, func(o outcome) bool { return o.Err != nil })
@@ -135,7 +131,7 @@ func (k *call) runAll() (reply, error) {
 	}
 	size := 0
 	for i := range all {
-		size += len(all[i].Lookup.Value)
+		size += len(all[i].value)
 	}
 	if !k.holder.Hold(size, buffers.Essential) {
 		return nil, errNoRoom
@@ -143,11 +139,26 @@ func (k *call) runAll() (reply, error) {
 	for _, p := range k.parts {
 		bytes := 0
 		for _, i := range p.at {
-			bytes += len(all[i].Lookup.Value)
+			bytes += len(all[i].value)
 		}
 		countServed(p.space, bytes)
 	}
 	return k.cmd.sums(all), nil
+}
+
+// runParts returns an outcome for each key, in the order of the command.
+func (k *call) runParts() []outcome {
+	if p := k.parts[0]; len(k.parts) == 1 {
+		return k.cmd.many[p.space.Kind](k, p)
+	}
+	all := make([]outcome, k.keys)
+	spread(len(k.parts), func(i int) {
+		p := k.parts[i]
+		for j, o := range k.cmd.many[p.space.Kind](k, p) {
+			all[p.at[j]] = o
+		}
+	})
+	return all
 }
 
 // countServed adds the bytes of values to the usage of a tenant. space may be nil if there are none.

@@ -87,7 +87,7 @@ func (k *call) failure(all []outcome) error {
 	some := someFailed{of: len(all)}
 	left := k.limits.MaxBatchBytes
 	for _, o := range all {
-		left -= int64(len(o.Lookup.Value))
+		left -= int64(len(o.value))
 		if o.Err == nil {
 			continue
 		}

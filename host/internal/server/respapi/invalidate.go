@@ -54,7 +54,7 @@ func (k *call) invalidatePrefixes(p part) []outcome {
 }
 
 func failEach(p part, err error) []outcome {
-	return slices.Repeat([]outcome{{Item: cache.Item{Err: err}}}, len(p.keys))
+	return slices.Repeat([]outcome{{Err: err}}, len(p.keys))
 }
 
 // countEach counts each tag or prefix as one, since the number of its entries is unknown.

@@ -58,7 +58,8 @@ func (k *call) getOrLease() (reply, error) {
 		}
 	}
 	grant, err := k.space.Leases.GetOrLease(k.ctx, k.key, o)
-	found, err := content(grant.Lookup, err)
+	found := grant.Lookup
+	err = useContent(&found, err)
 	if err != nil {
 		return nil, k.fault(k.space, err)
 	}

@@ -8,13 +8,14 @@ import (
 	"github.com/cocache/cocache/host/internal/server/respapi/resp"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/httpvalue"
 	"github.com/cocache/cocache/runtime/policy"
 )
 
 // read reads one value.
 func (k *call) read() (reply, error) {
-	found, err := content(k.space.Reader.Get(k.ctx, k.key))
-	if err != nil {
+	found, err := k.space.Reader.Get(k.ctx, k.key)
+	if err := useContent(&found, err); err != nil {
 		return nil, k.readFault(k.space, err)
 	}
 	kind := found.Kind
@@ -29,12 +30,13 @@ func (k *call) read() (reply, error) {
 	return func(w *resp.Writer) { k.cmd.shows(w, kind, shared) }, nil
 }
 
-// content reduces an HTTP response to its body, which this protocol passes on as bytes.
-func content(found cache.Lookup, err error) (cache.Lookup, error) {
-	if err != nil {
-		return found, err
+// useContent reduces an HTTP response to its body, which this protocol passes on as bytes. It returns
+// the error of the read, or else its own.
+func useContent(found *cache.Lookup, err error) error {
+	if err == nil && found.ContentType == httpvalue.ContentType {
+		*found, err = found.Content(policy.Raw)
 	}
-	return found.Content(policy.Raw)
+	return err
 }
 
 // value is what GET shows.
@@ -52,11 +54,13 @@ func length(w *resp.Writer, _ cache.Kind, text string) { w.Int(len(text)) }
 // values reads several values.
 func (k *call) values(p part) []outcome {
 	all := make([]outcome, len(p.keys))
-	for i, item := range p.space.Reader.GetAll(k.ctx, p.keys) {
-		if item.Lookup, item.Err = content(item.Lookup, item.Err); item.Err != nil {
-			item.Err = k.readFault(p.space, item.Err)
+	items := p.space.Reader.GetAll(k.ctx, p.keys)
+	for i := range items {
+		found := &items[i].Lookup
+		if err := useContent(found, items[i].Err); err != nil {
+			all[i].Err = k.readFault(p.space, err)
 		}
-		all[i].Item = item
+		all[i].kind, all[i].value = found.Kind, found.Value
 	}
 	return all
 }
@@ -66,7 +70,7 @@ func allValues(all []outcome) reply {
 	return func(w *resp.Writer) {
 		w.Array(len(all))
 		for _, o := range all {
-			value(w, o.Lookup.Kind, o.Lookup.Value)
+			value(w, o.kind, o.value)
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 const mostAtOnce = 64
 
 // commandBytes is about what a command takes with its goroutine while it runs beside others.
-const commandBytes = 12 << 10
+const commandBytes = 20 << 10
 
 // session is one client's.
 type session struct {
@@ -360,14 +360,17 @@ func (s *session) findAll(k *call) error {
 	if most := k.limits.MaxBatchKeys; k.keys > most {
 		return problem.TooLarge("batch-too-large", "limits.max-batch-keys", int64(most))
 	}
-	places := map[*directory.Namespace]int{}
+	places, at := map[*directory.Namespace]int{}, 0
 	for i := range k.keys {
 		space, key, err := s.find(k.args[i*step])
 		if err != nil {
 			k.args = k.args[i*step:] // the error counts for the first argument's namespace
 			return err
 		}
-		at, known := places[space]
+		known := i > 0 && k.parts[at].space == space
+		if !known {
+			at, known = places[space]
+		}
 		if !known {
 			if k.cmd.many[space.Kind] == nil {
 				k.failedIn = space
@@ -376,6 +379,9 @@ func (s *session) findAll(k *call) error {
 			at = len(k.parts)
 			places[space] = at
 			k.parts = append(k.parts, part{space: space})
+			if i == 0 { // most commands have one namespace
+				k.parts[0].keys, k.parts[0].at = make([]string, 0, k.keys), make([]int, 0, k.keys)
+			}
 		}
 		p := &k.parts[at]
 		p.keys, p.at = append(p.keys, key), append(p.at, i)

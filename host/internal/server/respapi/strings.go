@@ -213,8 +213,8 @@ func (k *call) getRange() (reply, error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	found, err := content(k.space.Reader.Get(k.ctx, k.key))
-	if err != nil {
+	found, err := k.space.Reader.Get(k.ctx, k.key)
+	if err := useContent(&found, err); err != nil {
 		return nil, k.readFault(k.space, err)
 	}
 	length := int64(len(found.Value))

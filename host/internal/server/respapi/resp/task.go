@@ -1,5 +1,7 @@
 package resp
 
+import "github.com/cocache/cocache/internal/stack"
+
 // stretch is the commands between two waits.
 type stretch struct {
 	users   int // the connection, and commands under way
@@ -39,6 +41,7 @@ func (c *Conn) begin(words [][]byte) bool {
 		t := c.queue(step.Weight)
 		go func() {
 			defer close(t.done)
+			stack.Grow()
 			t.answer = step.Run()
 		}()
 	case step.Answer == nil: // written
