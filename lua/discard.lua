@@ -1,6 +1,6 @@
--- discard: remove an entry that can no longer be served, if its header is still the one that
--- was read. The header has the write ID and the token, so a newer value or load is never
--- affected. Nothing is published, because no read would have returned the entry.
+-- discard: evict an entry, if its header is still the one that was read. The header has
+-- the write ID, the token and the floor, so a newer value, load or floor is never affected.
+-- Nothing is published, because copies in memory are as valid as before.
 --
 -- KEYS
 --   1 entry

@@ -1,5 +1,6 @@
 -- outline: return an entry up to the first byte of its value, which is enough to decide
--- whether it is still valid. Leases, tombstones and store values have no outline.
+-- whether it is still valid, and whether to evict it.
+-- Leases, tombstones and store values have no outline.
 --
 -- KEYS
 --   1 entry

@@ -22,8 +22,8 @@ func (w *world) namespace(name string) *l1.Namespace {
 
 func (w *world) expectFreed(space cache.Space, name string, want int, keys ...string) {
 	w.t.Helper()
-	if freed, err := cache.NewKeyspace(space, w.namespace(name)).CleanUp(ctx, keys); freed != want || err != nil {
-		w.t.Errorf("cleanup of %q freed %d entries with error %v, want %d", keys, freed, err, want)
+	if freed, err := cache.NewKeyspace(space, w.namespace(name)).Evict(ctx, keys, cache.Eviction{}); freed.Entries != want || err != nil {
+		w.t.Errorf("cleanup of %q freed %d entries with error %v, want %d", keys, freed.Entries, err, want)
 	}
 }
 

@@ -119,7 +119,7 @@ func TestRenewedInputKeepsTheGracePeriod(t *testing.T) {
 }
 
 func (c *chain) cleanUpRate(t *testing.T) {
-	_, err := cache.NewKeyspace(c.rate.Cache, c.rates).CleanUp(ctx, []string{"k"})
+	_, err := cache.NewKeyspace(c.rate.Cache, c.rates).Evict(ctx, []string{"k"}, cache.Eviction{})
 	succeed(t, err)
 }
 

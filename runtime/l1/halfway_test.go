@@ -54,7 +54,7 @@ var changes = map[string]change{
 		outlines, err := w.a.Outlines(ctx, []string{"k"})
 		mustSucceed(w.T, err)
 		remainder := entry.Entry{State: entry.Tombstone, Floor: 5, FloorUntil: outlines[0].Now + day.Milliseconds()}
-		return func() error { _, err := n.DiscardAll(ctx, outlines, []entry.Entry{remainder}); return err }
+		return func() error { _, err := n.DiscardAll(ctx, []Discard{outlines[0].Discard(remainder)}); return err }
 	},
 	"set-replace": func(w *world, n *Namespace) func() error {
 		w.do("SADD", prefix+"k", "old", "0", "1500")

@@ -159,14 +159,14 @@ var tagBehaviours = []behaviour{
 			w.Fatal(outlines, err)
 		}
 		w.put("k", value("new"))
-		remainders := []entry.Entry{{State: entry.Tombstone}}
-		discarded, err := w.a.DiscardAll(ctx, outlines, remainders)
+		remainder := entry.Entry{State: entry.Tombstone}
+		discarded, err := w.a.DiscardAll(ctx, []Discard{outlines[0].Discard(remainder)})
 		err = cmp.Or(err, w.a.ExpireAll(ctx, []string{"k"}, []Revision{RevisionOf(&outlines[0].Entry)}, time.Minute)[0])
-		if reading, _ := w.a.Read(ctx, "k", Ask{}); discarded != 0 || err != nil || reading.Entry.Payload != "new" {
+		if reading, _ := w.a.Read(ctx, "k", Ask{}); len(discarded) != 0 || err != nil || reading.Entry.Payload != "new" {
 			w.Errorf("discarded %d with error %v, and left %+v", discarded, err, reading)
 		}
 		outlines, _ = w.a.Outlines(ctx, []string{"k"})
-		if discarded, err := w.a.DiscardAll(ctx, outlines, remainders); discarded != 1 || err != nil {
+		if discarded, err := w.a.DiscardAll(ctx, []Discard{outlines[0].Discard(remainder)}); len(discarded) != 1 || err != nil {
 			w.Errorf("discarded %d with error %v, want 1", discarded, err)
 		}
 	}},

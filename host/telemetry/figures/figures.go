@@ -76,6 +76,8 @@ type Storage struct {
 	UsedBytes int64  `json:"usedBytes"` // an estimate
 	Measured  bool   `json:"measured"`  // if false, UsedBytes may lack data that was stored earlier
 	Refused   uint64 `json:"refused"`   // writes and fills
+	// EvictedBytes were in entries that could still be served. The instance that evicts them counts them.
+	EvictedBytes uint64 `json:"evictedBytes"`
 }
 
 // Loader are the engine's. Fields and their order are those that engines tell.

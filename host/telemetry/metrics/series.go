@@ -120,8 +120,10 @@ var (
 	storedDesc = desc("cocache_storage_bytes",
 		"Estimated bytes that a namespace with a quota stores in Redis. It appears after the first scan of Redis. "+
 			"All instances report the same total, so aggregate it with max.")
-	quotaDesc     = desc("cocache_storage_max_bytes", "The namespace's storage.max-bytes.")
-	overQuotaDesc = desc("cocache_storage_refused_total", "Writes and fills that were not stored because of storage.max-bytes.")
+	quotaDesc        = desc("cocache_storage_max_bytes", "The namespace's storage.max-bytes.")
+	overQuotaDesc    = desc("cocache_storage_refused_total", "Writes and fills that were not stored because of storage.max-bytes.")
+	evictedBytesDesc = desc("cocache_storage_evicted_bytes_total",
+		"Bytes of entries that could still be served, and that this instance has evicted from a cache in Redis to make room.")
 )
 
 // sender sends the series of one namespace.
@@ -159,6 +161,7 @@ func collect(out chan<- prometheus.Metric, namespace string, f figures.Figures) 
 	if q := f.Storage; q != nil {
 		s.gauge(quotaDesc, q.MaxBytes)
 		s.counter(overQuotaDesc, q.Refused)
+		s.counter(evictedBytesDesc, q.EvictedBytes)
 		if q.Measured {
 			s.gauge(storedDesc, q.UsedBytes)
 		}

@@ -55,6 +55,8 @@ func (f *fleet) checkOvershoot(t *testing.T, namespace string, entries int) {
 	stored := entries * valueSize
 	if len(f.redis) > 0 {
 		stored = f.bytesInRedis(t, namespace)
+	} else if f.evictedBytes(t, namespace) > 0 { // only the embedded store's instance can tell what is left
+		stored = int(f.instance(0).Metric(t, fmt.Sprintf("cocache_storage_bytes{cocache_namespace=%q}", namespace)))
 	}
 	bound := quota + len(f.instances)*(quota/32+maxWrite)
 	t.Logf("%s holds %d bytes in %d entries; the quota is %d and the bound %d", namespace, stored, entries, quota, bound)
@@ -166,9 +168,11 @@ func (f *fleet) testSets(t *testing.T) {
 }
 
 func (f *fleet) testCachePuts(t *testing.T) {
-	stored := f.flood(t, "PUT written/keys/%d", value)
-	f.checkOvershoot(t, "written", len(stored))
-	key := "written/keys/" + strconv.Itoa(stored[0])
+	// The flood comes last, because it makes the cache evict.
+	for i := range 4 {
+		f.do(t, i, http.StatusNoContent, "PUT written/keys/"+strconv.Itoa(i), value)
+	}
+	const key = "written/keys/0"
 	f.do(t, 1, http.StatusOK, "GET "+key, "")
 	f.do(t, 0, full, "PUT "+key, oversized)
 	f.do(t, 0, http.StatusNotFound, "GET "+key, "")
@@ -176,22 +180,24 @@ func (f *fleet) testCachePuts(t *testing.T) {
 
 	client := redis.NewClient(&redis.Options{Addr: f.instance(0).Process().RESP, MaxRetries: -1})
 	defer func() { _ = client.Close() }()
-	if err := client.SetXX(t.Context(), "written:"+strconv.Itoa(stored[3]), oversized, 0).Err(); err == nil || !strings.HasPrefix(err.Error(), "OOM ") {
+	if err := client.SetXX(t.Context(), "written:3", oversized, 0).Err(); err == nil || !strings.HasPrefix(err.Error(), "OOM ") {
 		t.Errorf("SET XX: %v", err)
 	}
-	f.do(t, 0, http.StatusNotFound, "GET written/keys/"+strconv.Itoa(stored[3]), "")
+	f.do(t, 0, http.StatusNotFound, "GET written/keys/3", "")
 
 	// Of two puts of one key in a batch, the later one decides.
 	item := func(i int, text string) string {
-		return fmt.Sprintf(`{"key":"%d","value":{"text":%q}}`, stored[i], text)
+		return fmt.Sprintf(`{"key":"%d","value":{"text":%q}}`, i, text)
 	}
 	batch := `{"items":[` + strings.Join([]string{item(1, "early"), item(1, oversized), item(2, oversized), item(2, "late")}, ",") + `]}`
 	response := f.try(0, "POST written/batch/put", batch)
 	if strings.Count(response.Body, "storage-quota-exceeded") != 2 {
 		t.Errorf("batch: %d %s", response.Status, response.Body)
 	}
-	f.do(t, 0, http.StatusNotFound, "GET written/keys/"+strconv.Itoa(stored[1]), "")
-	f.do(t, 0, http.StatusOK, "GET written/keys/"+strconv.Itoa(stored[2]), "")
+	f.do(t, 0, http.StatusNotFound, "GET written/keys/1", "")
+	f.do(t, 0, http.StatusOK, "GET written/keys/2", "")
+
+	f.checkOvershoot(t, "written", len(f.flood(t, "PUT written/keys/%d", value)))
 }
 
 func (f *fleet) testVersionedCache(t *testing.T) {
@@ -219,12 +225,13 @@ func (f *fleet) testLoads(t *testing.T) { f.checkLoads(t, "loaded") }
 // The values are tiny; their tags take the space.
 func (f *fleet) testTags(t *testing.T) { f.checkLoads(t, "tagged") }
 
+// testCleanup keeps the cache below 5/8 of its quota, where it never evicts a valid entry.
 func (f *fleet) testCleanup(t *testing.T) {
 	f.do(t, 0, http.StatusNoContent, "PUT seasons/keys/kept", "valid", "Cocache-Tags: winter")
-	for i := range 2 * quota / valueSize {
+	for i := range quota / 2 / valueSize {
 		f.do(t, 0, http.StatusOK, "GET seasons/keys/spring-"+strconv.Itoa(i), "")
 	}
-	large := strings.Repeat("v", quota*3/4)
+	large := strings.Repeat("v", quota*9/16)
 	f.do(t, 0, full, "PUT seasons/keys/large", large)
 	f.do(t, 1, http.StatusNoContent, "DELETE seasons/tags/spring", "")
 	servicetest.Eventually(t, "obsolete entries make room", func() bool {

@@ -46,6 +46,10 @@ func TestFleet(t *testing.T) {
 		t.Parallel()
 		testObserver(t, binary)
 	})
+	t.Run("new files", func(t *testing.T) {
+		t.Parallel()
+		testNewFiles(t, binary)
+	})
 	for _, mode := range []string{"standalone", "cluster", "embedded"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
@@ -53,7 +57,7 @@ func TestFleet(t *testing.T) {
 			for name, test := range map[string]func(*testing.T){
 				"store": f.testStore, "versioned store": f.testVersionedStore, "sets": f.testSets,
 				"cache puts": f.testCachePuts, "versioned cache": f.testVersionedCache, "loads": f.testLoads,
-				"tags": f.testTags, "cleanup": f.testCleanup, "logs": f.testLogs, "trap": f.testTrap,
+				"tags": f.testTags, "cleanup": f.testCleanup, "eviction": f.testEviction, "logs": f.testLogs, "trap": f.testTrap,
 			} {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()

@@ -26,6 +26,7 @@ type plan struct {
 	glances   l1.Glances
 	inBatches bool // the loader takes batches
 	lazy      bool // namespaces subscribe at their first read
+	evicts    bool // caches are full now and then
 }
 
 // odds are of a message's bad fates: one in so many, 0 for none.
@@ -63,6 +64,7 @@ const (
 	putAll
 	invalidateAll
 	clearLocal
+	evict
 	cutFeed
 	cutCommands
 	halfOpenFeed
@@ -79,7 +81,7 @@ const (
 	actions
 )
 
-var actionNames = [actions]string{"get", "get all", "peek", "get again and again", "get in haste", "change and invalidate", "change and put", "put all", "invalidate all", "clear local",
+var actionNames = [actions]string{"get", "get all", "peek", "get again and again", "get in haste", "change and invalidate", "change and put", "put all", "invalidate all", "clear local", "evict",
 	"cut the feed", "cut the commands", "feed half open", "commands half open", "deafen the feed", "freeze redis", "redis away",
 	"lose redis's data", "forget the scripts", "another client deletes a key", "another client corrupts a key", "send a bad frame", "crash and restart"}
 
@@ -103,6 +105,7 @@ func newPlan(seed uint64, kind policy.Type) *plan {
 	}
 	p.setType(kind)
 	p.lazy = seed%3 == 1
+	p.evicts = seed%5 == 1 || seed%5 == 2
 	if seed%2 == 1 { // few histories have hits enough for them to pay
 		p.glances = l1.GlanceAlways
 	}
@@ -162,6 +165,9 @@ func newSteps(r *rand.Rand, p *plan, length time.Duration) []step {
 	if r.IntN(2) == 0 {
 		from = slices.DeleteFunc(from, func(a action) bool { return a == getAll })
 	}
+	if p.evicts {
+		from = append(from, evict, evict, evict)
+	}
 	for fault := cutFeed; fault < actions && !p.calm; fault++ {
 		if r.IntN(5) == 0 {
 			from = append(from, fault, fault)
@@ -177,7 +183,7 @@ func newSteps(r *rand.Rand, p *plan, length time.Duration) []step {
 			burst += time.Duration(r.Int64N(int64(apart))) + 1
 			s := step{at: burst, do: pick(r, from...), process: r.IntN(p.processes), namespace: namespace}
 			switch s.do {
-			case getAll, putAll, invalidateAll:
+			case getAll, putAll, invalidateAll, evict:
 				s.keys = keys
 			default:
 				s.keys = []string{pick(r, keys...)}

@@ -36,6 +36,13 @@ func (o *observer) ran(s wire.Script, reply []wire.Message, sent time.Time) {
 		run.Left, run.Version = milliseconds(s.Args[2]), stored(keys[0], e)
 	case "release":
 		run.Token, run.Kept = s.Args[0], s.Args[1] != "-1"
+	case "discard":
+		remainder := o.w.opened(s.Args[2])
+		run.Version, run.Left = int(remainder.Floor), time.Until(time.UnixMilli(remainder.FloorUntil))
+		o.w.count("eviction: " + run.Reply)
+		if run.Reply == "done" && run.Version > 0 {
+			o.w.count("eviction: floor left")
+		}
 	case "set-read":
 		run.Verb = "read"
 		if run.Reply == "members" {

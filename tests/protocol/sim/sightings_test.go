@@ -78,9 +78,9 @@ var sometimes = []struct {
 	{300, []string{
 		"write: delete applied", "write: delete refused", "write: delete unknown", "write: evict applied", "write: purge applied",
 		"write: add applied", "write: remove applied", "write: replace applied", "write: clear applied",
-		"redis: outdated", "redis: older", "redis: unmatched", "read: damaged",
+		"redis: outdated", "redis: older", "redis: unmatched", "read: damaged", "eviction: done", "eviction: floor left",
 	}},
-	{5000, []string{"lease: reclaimed", "past redis: unreadable", "refresh: failed", "refresh: gone", "reset: audit", "redis: same",
+	{5000, []string{"lease: reclaimed", "past redis: unreadable", "refresh: failed", "refresh: gone", "reset: audit", "redis: same", "eviction: changed",
 		"invalidation: given up"}},
 }
 

@@ -46,8 +46,10 @@ func (r *row) was(version int, gone bool) bool {
 }
 
 // value is the text of a version, long enough to be worth compressing.
+// It is larger than a tombstone, or a versioned cache would not evict it. Its entry fits in
+// the 512 bytes that a renewal reads, or the observer would not see the renewal.
 func value(key string, version int) string {
-	return fmt.Sprintf("%s@%d%s", key, version, strings.Repeat(" ", 100))
+	return fmt.Sprintf("%s@%d%s", key, version, strings.Repeat(" ", 300))
 }
 
 // versionOf is the version that a text is of, 0 for none.

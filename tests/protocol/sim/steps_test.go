@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/protocol/sim/checker"
 )
 
@@ -38,6 +40,8 @@ func (w *world) take(i int, s step) {
 		w.write(p, s, stepName(i), moment)
 	case clearLocal:
 		w.clear(p, s.namespace)
+	case evict:
+		w.evict(p, s.namespace, s.keys)
 	default:
 		w.strike(p, s)
 	}
@@ -47,6 +51,19 @@ func (w *world) take(i int, s step) {
 func (w *world) clear(p *process, namespace int) {
 	p.caches[namespace].ClearLocal()
 	w.namespaces[namespace].Reset(p.number, w.now(), w.now())
+}
+
+// evict removes all that it may of some keys, as a full cache would. It also tries that on a store, as an
+// instance might that takes it for a cache.
+func (w *world) evict(p *process, namespace int, keys []string) {
+	n, settings := w.namespaces[namespace], w.policies[namespace]
+	if n.Sole() {
+		settings.Type = policy.Cache
+	}
+	_, err := cache.EvictFrom(ctx, p.client.Namespace(n.name, p.nodes[namespace]), settings, keys, cache.Eviction{Free: math.MaxInt64})
+	if err != nil && w.calm {
+		w.failed("process %d evicts from %s: %v", p.number, n.name, err)
+	}
 }
 
 // get reads one key.

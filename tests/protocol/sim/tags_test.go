@@ -21,7 +21,7 @@ var requiredTagEvents = []string{
 	"route: get", "route: get all", "route: peek", "route: latest", "route: forced reload", "load: background", "load: batch",
 	"answer: l2", "answer: l1", "answer: loader", "answer: joined", "answer: absent", "answer: derived from l2", "answer: derived from l1",
 	"answer: stale-while-revalidate", "answer: stale-if-error", "answer: soft-timeout", "fill refused",
-	"answer: derived in its grace period", "dead entry freed", "l2 renewed",
+	"answer: derived in its grace period", "dead entry freed", "valid entry evicted", "l2 renewed",
 	"refreshed without l2", "unrelated invalidations", "answer: l2 with witnesses after unrelated invalidations",
 	"invalidated: " + expiringWrite, "answer: old value after an expiry", "answer: old derived value after its input's expiry",
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 
@@ -64,9 +65,14 @@ func (i *tagInstance) step(r *rand.Rand, keys []string) {
 	case n < 36:
 		i.evict(r)
 	case n < 37:
-		if freed, _ := i.keyspaces[namespace].CleanUp(ctx, i.keys); freed > 0 { // it may fail like any other command
-			i.note("instance %d freed %d entries of %s", i.number, freed, namespace)
+		goal := cache.Eviction{Free: 1000 * int64(slices.Index(keys, key))}
+		freed, _ := i.keyspaces[namespace].Evict(ctx, i.keys, goal) // it may fail like any other command
+		i.note("instance %d freed %+v of %s", i.number, freed, namespace)
+		if freed.Bytes > freed.EvictedBytes {
 			i.count("dead entry freed")
+		}
+		if freed.EvictedBytes > 0 {
+			i.count("valid entry evicted")
 		}
 	case n < 38:
 		i.mu.Lock()

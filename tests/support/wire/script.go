@@ -20,6 +20,7 @@ var Scripts = map[string]string{
 	"invalidate": lua.Invalidate, "delete": lua.Delete, "probe": lua.Probe, "transfer": lua.Transfer,
 	"put-if-match": lua.PutIfMatch, "put-if-newer": lua.PutIfNewer, "drop-if-newer": lua.DropIfNewer,
 	"set-read": lua.SetRead, "set-add": lua.SetAdd, "set-remove": lua.SetRemove, "set-replace": lua.SetReplace,
+	"discard": lua.Discard,
 }
 
 // verbs are theirs, by source and by hash.

@@ -209,8 +209,8 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	if deferred {
 		v.offerOpening()
 	}
-	if v.storage != nil {
-		v.storage.CleanUp = v.api.Keyspace.CleanUp
+	if v.storage != nil && !e.kind.Sole() {
+		v.storage.Evict = v.api.Keyspace.Evict
 		v.storage.HasTags = v.config.Policy.Tags
 	}
 	return nil

@@ -1,53 +1,109 @@
 package quota
 
+// This file decides when a cache evicts, and how much. The package's comment has the rules.
+
 import (
 	"context"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/tenants/eviction"
+	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
 // cleanupRest is the pause after a cleanup that freed nothing, as a multiple of the time that it took.
-// A namespace that is full of valid entries would otherwise lengthen every scan.
+// A namespace that is full of tombstones would otherwise lengthen every scan.
 const cleanupRest = 10
 
-// cleanup is the part of a scan that frees the dead entries of one namespace before they are measured.
-type cleanup struct {
-	quota *Quota
-	began time.Time
-	spent time.Duration
-	freed int
-	err   error
-}
+// highMark is the use at which a cache evicts, unless it is filling fast.
+func (q *Quota) highMark() int64 { return q.maxBytes - q.maxBytes/8 }
 
-// beginCleanups returns the cleanups that are due, by namespace.
-func beginCleanups(quotas []*Quota) map[string]*cleanup {
-	cleanups := map[string]*cleanup{}
-	for _, q := range quotas {
-		if q.cleanupDue() {
-			cleanups[q.namespace] = &cleanup{quota: q, began: time.Now()}
-		}
-	}
-	return cleanups
-}
-
-// cleanupDue reports whether the namespace has used seven eighths of its quota, or was refused a write.
-func (q *Quota) cleanupDue() bool {
+// cleanupDue reports whether a cache that is full, or was refused a write, may be cleaned up now.
+func (q *Quota) cleanupDue(full bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	full := q.shared.used >= q.maxBytes-q.maxBytes/8 || q.refusedAt.After(q.cleanedAt)
-	return q.CleanUp != nil && full && time.Now().After(q.nextCleanup)
+	full = full || q.refusedAt.After(q.cleanedAt)
+	return q.Evict != nil && full && time.Now().After(q.nextCleanup)
+}
+
+// evictionFor returns what to evict from a cache in which the running scan has measured the given bytes. The
+// estimate must not decide that, because it still counts the entries that have expired or were invalidated.
+func (q *Quota) evictionFor(measured int64) cache.Eviction {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	// The next scan ends about twice as long from now as this one has taken.
+	q.lead = min(2*q.shared.unconfirmed+q.refusedBytes, q.maxBytes/4)
+	if measured < q.maxBytes/4 { // cleanUp has not read the estimate
+		q.lead = 0
+	}
+	q.refusedBytes = 0
+	q.staysFull = q.staysFull && measured >= q.highMark()
+	if measured < q.highMark()-q.lead || q.suspendedLocked() > 0 {
+		return cache.Eviction{}
+	}
+	return cache.Eviction{Free: measured - (q.maxBytes - q.maxBytes/4 - q.lead), Keep: q.maxBytes / 4}
+}
+
+// fillsFast reports whether this instance's last scan has lowered the cache's marks by more than a step.
+func (q *Quota) fillsFast() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.Evict != nil && !q.staysFull && q.lead > q.maxBytes/steps
+}
+
+// cleanUp frees space in the caches that the scan has found full. It returns their jobs by namespace.
+func (m *Monitor) cleanUp(ctx context.Context, quotas []*Quota, stored map[string]int64, survey *eviction.Survey) map[string]*eviction.Job {
+	began, jobs := time.Now(), map[string]*eviction.Job{}
+	var cleaned []*Quota
+	for _, q := range quotas {
+		if q.Evict == nil {
+			continue
+		}
+		measured := stored[q.namespace]
+		if measured >= q.maxBytes/4 {
+			q.report(ctx) // to learn what all instances have admitted during the scan
+		}
+		goal := q.evictionFor(measured)
+		if q.cleanupDue(measured >= q.highMark() || goal.Free > 0) {
+			jobs[q.namespace] = &eviction.Job{Evict: q.Evict, Goal: goal}
+			cleaned = append(cleaned, q)
+		}
+	}
+	m.warnOfEviction(ctx, survey.Run(ctx, m.Redis, jobs))
+	for _, q := range cleaned {
+		job := jobs[q.namespace]
+		q.endCleanup(began, stored[q.namespace], job)
+		m.warnOfEviction(ctx, job.Err, "namespace", q.namespace)
+	}
+	return jobs
+}
+
+func (q *Quota) endCleanup(began time.Time, measured int64, job *eviction.Job) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.cleanedAt = began
+	q.evictedBytes += uint64(job.Freed.EvictedBytes)
+	q.staysFull = measured-job.Freed.Bytes >= q.highMark()
+	if job.Freed.Entries == 0 {
+		q.nextCleanup = time.Now().Add(cleanupRest * job.Spent)
+	}
+}
+
+func (m *Monitor) warnOfEviction(ctx context.Context, err error, attrs ...any) {
+	if err != nil && ctx.Err() == nil && !l1.Away(err) && m.failures.Due() {
+		m.Log.Warn("failed to evict; a cache stores nothing new while it is at its quota", append(attrs, "error", err)...)
+	}
 }
 
 // tagScanRest is the pause after a scan for unused tags, as a multiple of the time that it took.
 const tagScanRest = 50
 
-// freeTags deletes the unused tags of the namespaces that are being cleaned up. That takes a scan of its own.
-func (m *Monitor) freeTags(ctx context.Context, cleanups map[string]*cleanup) {
+// freeTags deletes the unused tags of the caches that seem full. That takes a scan of its own.
+func (m *Monitor) freeTags(ctx context.Context, quotas []*Quota) {
 	var names []string
-	for name, c := range cleanups {
-		if c.quota.HasTags {
-			names = append(names, name)
+	for _, q := range quotas {
+		if q.HasTags && q.cleanupDue(q.Figures().UsedBytes >= q.highMark()) {
+			names = append(names, q.namespace)
 		}
 	}
 	began := time.Now()
@@ -58,28 +114,4 @@ func (m *Monitor) freeTags(ctx context.Context, cleanups map[string]*cleanup) {
 		m.Log.Warn("failed to free unused tags; they still count toward the quota", "error", err)
 	}
 	m.nextTagScan = time.Now().Add(tagScanRest * time.Since(began))
-}
-
-// page cleans up some keys. It does nothing if c is nil or has failed, and the scan goes on.
-func (c *cleanup) page(ctx context.Context, keys []string) {
-	if c == nil || c.err != nil {
-		return
-	}
-	began := time.Now()
-	freed, err := c.quota.CleanUp(ctx, keys)
-	c.spent, c.freed, c.err = c.spent+time.Since(began), c.freed+freed, err
-}
-
-func (m *Monitor) endCleanups(ctx context.Context, cleanups map[string]*cleanup) {
-	for namespace, c := range cleanups {
-		q := c.quota
-		q.mu.Lock()
-		if q.cleanedAt = c.began; c.freed == 0 {
-			q.nextCleanup = time.Now().Add(cleanupRest * c.spent)
-		}
-		q.mu.Unlock()
-		if c.err != nil && ctx.Err() == nil && !l1.Away(c.err) && m.failures.Due() {
-			m.Log.Warn("failed to free obsolete entries; they still count toward the quota", "namespace", namespace, "error", c.err)
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/fleet/records"
+	"github.com/cocache/cocache/host/internal/tenants/eviction"
 	"github.com/cocache/cocache/internal/notice"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/l1"
@@ -20,10 +21,8 @@ import (
 const (
 	tick = 250 * time.Millisecond
 	// minRest is the shortest pause between two scans in the whole fleet. A longer scan is followed
-	// by a pause of its own length.
+	// by a pause of its own length. While a cache is filling fast, only the second rule applies.
 	minRest = time.Second
-	// pauseFactor is the time that a scan waits after a page, as a multiple of the page's duration.
-	pauseFactor = 3
 	// settleTime lets writes that were reported before a scan began reach Redis, so that it sees them.
 	settleTime = 250 * time.Millisecond
 	leaseTTL   = 6 * time.Second
@@ -108,6 +107,9 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error
 	stop()
 	renewer.Wait()
 	rest := max(minRest, time.Since(began))
+	if slices.ContainsFunc(quotas, (*Quota).fillsFast) {
+		rest = max(time.Since(began)-settleTime, time.Millisecond)
+	}
 	_, _ = m.lease(ctx, id, rest)            // on failure the lease expires by itself
 	m.nextScan = time.Now().Add(rest + tick) // every other instance asks for the lease before then
 	return err == nil, err
@@ -118,31 +120,37 @@ func (m *Monitor) lease(ctx context.Context, id string, ttl time.Duration) (held
 	return slices.Equal(holder, []string{id}), err
 }
 
-// measure sets each estimate to what a scan finds, plus what was admitted since the scan began.
+// measure sets each estimate to what a scan finds and does not evict, plus what was admitted since the scan began.
 func (m *Monitor) measure(ctx context.Context, id string, quotas []*Quota) error {
-	names := make([]string, len(quotas))
+	names, isCache := make([]string, len(quotas)), map[string]bool{}
 	for i, q := range quotas {
 		names[i] = q.namespace
+		if q.Evict != nil {
+			isCache[q.namespace] = true
+		}
 		q.Flush(ctx) // or the scan and a later report would both count these bytes
-		if _, err := q.update(ctx, "begin", 0, id); err != nil {
+		if _, err := q.update(ctx, "begin", 0, scanResult{id: id}); err != nil {
 			return err
 		}
 	}
 	wait.Sleep(ctx, settleTime)
-	cleanups := beginCleanups(quotas)
-	defer m.endCleanups(ctx, cleanups)
-	m.freeTags(ctx, cleanups)
-	pageBegan := time.Now()
-	stored, err := m.Redis.ScanStorage(ctx, names, func(namespace string, keys []string) { cleanups[namespace].page(ctx, keys) }, func() error {
-		wait.Sleep(ctx, pauseFactor*time.Since(pageBegan))
-		pageBegan = time.Now()
-		return ctx.Err()
-	})
+	m.freeTags(ctx, quotas)
+	var survey eviction.Survey
+	stored, err := m.Redis.ScanStorage(ctx, names, func(namespace string, keys []string) {
+		if isCache[namespace] {
+			survey.Add(namespace, keys)
+		}
+	}, eviction.Throttle(ctx))
 	if err != nil {
 		return err
 	}
+	jobs := m.cleanUp(ctx, quotas, stored, &survey)
 	for _, q := range quotas {
-		if _, err := q.update(ctx, "finish", stored[q.namespace], id); err != nil {
+		result := scanResult{id: id}
+		if job := jobs[q.namespace]; job != nil {
+			result.freed = job.Freed.Bytes
+		}
+		if _, err := q.update(ctx, "finish", stored[q.namespace], result); err != nil {
 			return err
 		}
 		q.report(ctx)

@@ -7,6 +7,21 @@
 // An instance admits at most one step (1/32 of the quota) and one write before it must report them
 // and read the new estimate. That bounds the overshoot at any write rate. It also reads the estimate
 // before the first write after a pause, so an idle namespace needs no polling.
+//
+// A store refuses what does not fit. A cache evicts:
+//
+//   - When a scan measures it at 7/8 of its quota, that scan evicts down to 3/4. Entries that can never be
+//     served go first, and then those with the largest product of age and size.
+//   - If it is filling fast, both marks are lower, by up to 1/4 of the quota: by twice what was admitted
+//     during the scan, plus what the scanning instance has refused since its last one. The next scan then
+//     waits only as long as this one has worked.
+//   - A write that outruns the scans is still refused, so the bound on overshoot holds.
+//   - Tombstones, tags, leases and deployed code are not evicted. If they take most of the quota, entries
+//     keep 1/4 of it. A suspended cache evicts nothing that could be served, because it cannot refill.
+//   - A versioned entry leaves a tombstone until it would have expired, for at most tombstone-ttl. It
+//     stays if its value is smaller than that tombstone.
+//
+// The instance that scans counts the evicted bytes, so the figures of all instances must be added up.
 package quota
 
 import (
@@ -19,6 +34,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/api/problem"
 	"github.com/cocache/cocache/host/internal/fleet/records"
+	"github.com/cocache/cocache/host/internal/tenants/eviction"
 	"github.com/cocache/cocache/host/telemetry/figures"
 	"github.com/cocache/cocache/runtime/l1"
 )
@@ -27,6 +43,8 @@ const (
 	steps = 32
 	// maxEstimateAge is how long after it was read an estimate may decide a write or a scan.
 	maxEstimateAge = 2 * time.Second
+	// maxRefusalAge is how long after it was read an estimate may refuse a write. A scan may have made room since.
+	maxRefusalAge = 50 * time.Millisecond
 	// retryDelay is how long writes do not wait for a report after one has failed.
 	retryDelay = time.Second
 )
@@ -40,16 +58,15 @@ var (
 // Redis is the part of *l1.Client that quotas use.
 type Redis interface {
 	records.Redis
-	ScanStorage(ctx context.Context, namespaces []string, visit func(namespace string, keys []string), pause func() error) (map[string]int64, error)
+	eviction.Redis
 	FreeUnusedTags(ctx context.Context, namespaces []string) error
 }
 
 // Quota is the limit of one namespace in one configuration. It is safe for concurrent use.
 type Quota struct {
-	// CleanUp frees the space of those keys that can never be served again, and returns their number.
-	// It must be set before a Monitor sees the Quota. If it is nil, nothing is freed.
-	CleanUp func(ctx context.Context, keys []string) (int, error)
-	// HasTags reports that the namespace may have tags, which can outlast their entries. It is set with CleanUp.
+	// Evict frees space in a cache, and is nil for a store. It must be set before a Monitor sees the Quota.
+	Evict eviction.Func
+	// HasTags reports that the namespace may have tags, which can outlast their entries. It is set with Evict.
 	HasTags bool
 
 	maxBytes int64
@@ -62,16 +79,21 @@ type meter struct {
 	namespace string
 	openedAt  time.Time
 
-	mu          sync.Mutex // guards the fields below
-	shared      estimate
-	unreported  int64         // admitted here and not yet part of shared
-	exchanging  chan struct{} // closed when the running exchange ends; nil if there is none
-	syncedAt    time.Time
-	failedAt    time.Time
-	refusedAt   time.Time
-	refused     uint64
-	cleanedAt   time.Time // when the last cleanup began
-	nextCleanup time.Time // none begins earlier
+	mu         sync.Mutex // guards the fields below
+	shared     estimate
+	unreported int64         // admitted here and not yet part of shared
+	exchanging chan struct{} // closed when the running exchange ends; nil if there is none
+	syncedAt   time.Time
+	failedAt   time.Time
+	refusedAt  time.Time
+	refused    uint64
+
+	refusedBytes int64     // since this instance's last scan, of writes for which an eviction can make room
+	lead         int64     // how far that scan has lowered the marks
+	evictedBytes uint64    // by this instance
+	cleanedAt    time.Time // when the last cleanup began
+	nextCleanup  time.Time // none begins earlier
+	staysFull    bool      // the last cleanup could not get below the high mark
 
 	suspendFor     time.Duration // the tombstone-ttl of a versioned cache; otherwise 0
 	floorDroppedAt time.Time     // by any instance
@@ -109,8 +131,8 @@ const (
 )
 
 func (q *Quota) reserve(bytes int64, p purpose) error {
-	for {
-		decided, err := q.tryReserve(bytes, p)
+	for isRepeated := false; ; isRepeated = true {
+		decided, err := q.tryReserve(bytes, p, isRepeated)
 		if decided {
 			return err
 		}
@@ -118,7 +140,7 @@ func (q *Quota) reserve(bytes int64, p purpose) error {
 	}
 }
 
-func (q *Quota) tryReserve(bytes int64, p purpose) (decided bool, err error) {
+func (q *Quota) tryReserve(bytes int64, p purpose, isRepeated bool) (decided bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.outdatedLocked() {
@@ -129,12 +151,18 @@ func (q *Quota) tryReserve(bytes int64, p purpose) (decided bool, err error) {
 	var suspended time.Duration
 	if p == forTombstone {
 		room = max(q.maxBytes, minTombstoneRoom)
-	} else if !q.floorDroppedAt.IsZero() {
-		suspended = max(q.suspendFor-time.Since(q.floorDroppedAt), 0)
+	} else {
+		suspended = q.suspendedLocked()
 	}
 	if used+bytes-q.maxBytes > room || suspended > 0 {
+		if !isRepeated && time.Since(q.syncedAt) >= maxRefusalAge && time.Since(q.failedAt) >= retryDelay {
+			return false, nil
+		}
 		if p != forPrediction {
 			q.refused, q.refusedAt = q.refused+1, time.Now()
+		}
+		if p == forValue && bytes <= q.maxBytes/2 && suspended == 0 {
+			q.refusedBytes = min(q.refusedBytes+bytes, q.maxBytes)
 		}
 		return true, &problem.QuotaError{MaxBytes: q.maxBytes, UsedBytes: used, NeededBytes: bytes, Suspended: suspended}
 	}
@@ -146,6 +174,14 @@ func (q *Quota) tryReserve(bytes int64, p purpose) (decided bool, err error) {
 	}
 	q.unreported += bytes
 	return true, nil
+}
+
+// suspendedLocked returns for how much longer the cache is suspended.
+func (m *meter) suspendedLocked() time.Duration {
+	if m.floorDroppedAt.IsZero() {
+		return 0
+	}
+	return max(m.suspendFor-time.Since(m.floorDroppedAt), 0)
 }
 
 // outdatedLocked reports whether the estimate must be read before it is used.
@@ -177,7 +213,7 @@ func (q *Quota) Figures() *figures.Storage {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: q.shared.used + q.unreported,
-		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused}
+		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused, EvictedBytes: q.evictedBytes}
 }
 
 // report adds the unreported bytes to the estimate in Redis and reads it. If another goroutine is
@@ -200,7 +236,7 @@ func (m *meter) report(ctx context.Context) {
 	}
 	var latest estimate
 	if err == nil {
-		latest, err = m.update(ctx, "add", bytes, "")
+		latest, err = m.update(ctx, "add", bytes, scanResult{})
 	}
 
 	m.mu.Lock()
@@ -217,12 +253,19 @@ func (m *meter) report(ctx context.Context) {
 	close(done)
 }
 
+// scanResult is what usage.lua needs to know of a scan.
+type scanResult struct {
+	id    string
+	freed int64 // after it has measured
+}
+
 // update runs usage.lua.
-func (m *meter) update(ctx context.Context, op string, bytes int64, scanID string) (estimate, error) {
+func (m *meter) update(ctx context.Context, op string, bytes int64, scan scanResult) (estimate, error) {
 	m.mu.Lock()
 	last := m.shared.used
 	m.mu.Unlock()
-	reply, err := m.redis.Eval(ctx, usageScript, records.Storage.Key(m.namespace), op, strconv.FormatInt(bytes, 10), strconv.FormatInt(last, 10), scanID)
+	reply, err := m.redis.Eval(ctx, usageScript, records.Storage.Key(m.namespace), op, strconv.FormatInt(bytes, 10), strconv.FormatInt(last, 10),
+		scan.id, strconv.FormatInt(scan.freed, 10))
 	if err != nil {
 		return estimate{}, err
 	}

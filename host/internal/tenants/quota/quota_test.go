@@ -29,7 +29,8 @@ func (r *stagedRedis) Eval(ctx context.Context, s *l1.RecordScript, key string, 
 	return r.Client.Eval(ctx, s, key, args...)
 }
 
-func (r *stagedRedis) ScanStorage(context.Context, []string, func(string, []string), func() error) (map[string]int64, error) {
+func (r *stagedRedis) ScanStorage(_ context.Context, _ []string, visit func(string, []string), _ func() error) (map[string]int64, error) {
+	visit("ns", []string{"key"})
 	return map[string]int64{"ns": r.scan()}, nil
 }
 

@@ -76,6 +76,11 @@ func (q *Quota) scanDue() bool {
 	defer q.mu.Unlock()
 	e := q.shared
 	nearLimit := q.refusedAt.After(e.measuredAt) || e.unconfirmed > max(q.maxBytes-e.used, 0)
+	// A measured excess counts too, because a scan by an instance that cannot evict only measures.
+	needsRoom := nearLimit || e.used >= q.highMark() || q.refusedBytes > 0
+	if q.Evict != nil && !q.staysFull && needsRoom {
+		return true
+	}
 	return q.openedAt.Sub(e.measuredAt) >= routineScan || nearLimit && time.Since(e.measuredAt) >= minRest
 }
 

@@ -48,7 +48,7 @@ func (m *Monitor) estimates(ctx context.Context, namespaces []string) ([]Stored,
 		indexes[i] = i
 	}
 	return stored, wait.All(indexes, func(i int) error {
-		e, err := m.unlimited(namespaces[i]).update(ctx, "add", 0, "")
+		e, err := m.unlimited(namespaces[i]).update(ctx, "add", 0, scanResult{})
 		stored[i] = Stored{Bytes: e.used, MeasuredAt: e.measuredAt}
 		return err
 	})

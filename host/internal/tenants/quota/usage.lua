@@ -8,6 +8,7 @@
 -- ARGV[2]  bytes to add, or bytes that the scan found
 -- ARGV[3]  the caller's last estimate, which replaces a lost record
 -- ARGV[4]  scan ID
+-- ARGV[5]  bytes that the scan has freed after it counted them
 -- Returns used, unconfirmed, and the age of the last scan in ms or -1.
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
@@ -24,7 +25,7 @@ elseif op == 'begin' then
 elseif scan == ARGV[4] then -- otherwise unconfirmed lacks writes that this scan may have missed
   -- The scan may or may not have seen the unconfirmed bytes. Counting them again must not raise the estimate.
   used, measured, scan = math.max(bytes, math.min(used, bytes + unconfirmed)), now, '-'
-  changed = true
+  used, changed = math.max(used - tonumber(ARGV[5]), 0), true
 end
 if changed then
   redis.call('SET', KEYS[1], string.format('1 %.0f %.0f %.0f %s', used, unconfirmed, measured, scan), 'PX', 86400000)

@@ -17,6 +17,7 @@ namespaces:
   sets: { type: set-store, storage: *quota }
   written: { type: cache, codec: string, storage: *quota }
   versions: { type: versioned-cache, codec: string, storage: *quota }
+  evicting: { type: versioned-cache, codec: string, storage: *quota }
   loaded:
     codec: string
     storage: *quota

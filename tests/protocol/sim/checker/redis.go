@@ -79,6 +79,8 @@ func (c *Checker) Ran(r Run) {
 			c.filledLocked(r, name, k)
 		case "release":
 			c.releasedLocked(r, name, k)
+		case "discard":
+			c.discardedLocked(r, name, k)
 		default:
 			c.wroteLocked(r, name, k)
 		}
@@ -190,6 +192,23 @@ func (c *Checker) filledLocked(r Run, name string, k *key) {
 		}
 		c.instanceLocked(r.Instance).outdated(name, r.Version, r.Sent, r.At)
 	}
+}
+
+// discardedLocked: an eviction takes nothing from a store and no running load, and where versions count
+// it leaves the one that was known. The run's version and life are those of that floor.
+func (c *Checker) discardedLocked(r Run, name string, k *key) {
+	if r.Reply != "done" {
+		return
+	}
+	switch least := k.redis.least(r.At + slack); {
+	case c.terms.Type.Sole():
+		c.violateLocked(r.At, r.Instance, name, "a store's key was evicted")
+	case k.redis.token != "" && r.At+slack < k.redis.ends:
+		c.violateLocked(r.At, r.Instance, name, "a token was evicted that lasts until %v", k.redis.ends)
+	case c.terms.Type.Versioned() && r.Version < least:
+		c.violateLocked(r.At, r.Instance, name, "an eviction left version %d, and the key was at %d", r.Version, least)
+	}
+	k.redis = redis{wrote: k.redis.wrote, floor: held{version: r.Version, until: r.until()}}
 }
 
 func (c *Checker) releasedLocked(r Run, name string, k *key) {

@@ -642,12 +642,13 @@ components:
         storage:
           description: Only with a storage quota
           type: object
-          required: [maxBytes, usedBytes, measured, refused]
+          required: [maxBytes, usedBytes, measured, refused, evictedBytes]
           properties:
             maxBytes: { type: integer }
             usedBytes: { type: integer, description: An estimate for all instances together }
             measured: { type: boolean, description: "If false, usedBytes may lack data that was stored earlier" }
             refused: { type: integer, description: Writes and fills that this instance did not store }
+            evictedBytes: { type: integer, description: Bytes of valid entries that this instance has evicted from Redis to make room }
     Logs:
       type: object
       required: [entries, cursor, truncated]
