@@ -14,8 +14,8 @@ var loop string
 // KEYS has the key of each call. ARGV has the first call's arguments, and then, for each later call, those
 // that differ between calls. Its last element has their positions, one byte each.
 //
-// The reply has the elements of all calls' replies, in order. A call that raises an error adds only
-// "failed". If all calls have the same reply, it is returned only once. So is a reply of the first part.
+// The reply has the elements of all calls' replies, in order. A call that fails adds "failed" and its
+// error. If all calls have the same reply, it is returned only once. So is a reply of the first part.
 func Batch(script string) string {
 	once, each, ok := strings.Cut(script, "-- For each key:\n")
 	if !ok {

@@ -19,15 +19,12 @@
 --   stored now version id   id: the write ID of a renewal, else empty
 --   refused now    the key holds something else; nothing was done
 --   outdated now   the version is too old; a lease is given back, a refresh token stays
--- Keeps: I1 I2 I4 I15 I26
-local number, padded -- of the last call of pad, because the keys of a batch mostly expire together
-local function pad(n)
-  if n ~= number then number, padded = n, string.format('%06d%09d', (n - n % 1e9) / 1e9, n % 1e9) end -- %f is slow, and %d may have 32 bits
-  return padded
-end
+-- Keeps: I1 I2 I4 I15 I26 I49
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
+-- include pad.lua
 local clock = pad(now)
+-- include write-entry.lua
 
 -- For each key:
 local head = redis.pcall('GETRANGE', KEYS[1], '0', '166')
@@ -41,7 +38,7 @@ if not string.find(head, '^\255\204[123]') or string.sub(head, 5, 28) ~= ARGV[1]
 local ttl = ARGV[3] + 0
 local times = (ARGV[7] == '1' and clock or string.sub(head, 29, 43)) .. pad(ttl == -1 and 999999999999999 or now + ttl)
 if ttl > 0 and ARGV[5] == '0' and string.sub(head, 4, 4) == 'L' and string.sub(head, 109, 123) == '000000000000000' then -- the usual fill
-  redis.call('SET', KEYS[1], ARGV[4], 'PX', ARGV[6])
+  write_entry(KEYS[1], ARGV[4], ARGV[6])
   redis.call('SETRANGE', KEYS[1], '28', times)
   return {'stored', clock, string.sub(ARGV[4], 124, 143), ''}
 end
@@ -85,10 +82,6 @@ local entry, fields = ARGV[4], times .. floor .. '000000000000000' .. retention 
 -- A draft has no floor and no version that counts, so it must not replace either: SETRANGE may be refused.
 local whole = ARGV[5] == '1' and (floor_left > 0 or string.sub(head, 4, 4) ~= 'L')
 if whole then entry = string.sub(entry, 1, 28) .. fields .. string.sub(entry, 168) end
-if ARGV[3] == '-1' then
-  redis.call('SET', KEYS[1], entry)
-else
-  redis.call('SET', KEYS[1], entry, 'PX', left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left))
-end
+write_entry(KEYS[1], entry, ARGV[3] ~= '-1' and (left <= tonumber(ARGV[6]) and ARGV[6] or string.format('%.0f', left)))
 if not whole then redis.call('SETRANGE', KEYS[1], '28', fields) end
 return {'stored', clock, string.sub(tail, 1, 20), id}

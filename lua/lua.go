@@ -2,7 +2,7 @@
 // file per verb. Each states its contract in its first comment.
 //
 // A script is sent to Redis as it stands in its file, with the files of include/ that it names, or as
-// [Batch] returns it, so a SHA-1 seen in Redis can be found here. What the states and fields mean is written
+// [Batch] or [Staged] returns it, so a SHA-1 seen in Redis can be found here. What the states and fields mean is written
 // in docs/internals/invariants.md. Scripts use nothing that differs between Redis 6.2
 // and later, Valkey and the in-process server: no cjson, struct, bit or
 // shebang line.
@@ -20,7 +20,8 @@ var (
 	readSource string
 	Read       = withIncludes(readSource)
 	//go:embed fill.lua
-	Fill string
+	fillSource string
+	Fill       = withIncludes(fillSource)
 	//go:embed release.lua
 	Release string
 	//go:embed reclaim.lua
@@ -38,7 +39,8 @@ var (
 	deleteSource string
 	Delete       = withIncludes(deleteSource)
 	//go:embed put-if-match.lua
-	PutIfMatch string
+	putIfMatchSource string
+	PutIfMatch       = withIncludes(putIfMatchSource)
 	//go:embed put-if-newer.lua
 	putIfNewerSource string
 	PutIfNewer       = withIncludes(putIfNewerSource)

@@ -19,14 +19,18 @@
 --   stored now
 --   same now               this very write was done before
 --   unmatched now digest   the key was left alone; digest: the value's, empty without one
--- Keeps: I2 I4 I7 I8 I16
+-- Keeps: I2 I4 I7 I8 I16 I49
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
+-- include pad.lua
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
+-- include write-entry.lua
+-- include publish.lua
 
-if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
-local head = redis.pcall('GETRANGE', KEYS[1], 0, 205)
+-- For each key:
+publish()
+local head = redis.pcall('GETRANGE', KEYS[1], '0', '205')
 if type(head) == 'table' and not string.find(head.err, 'WRONGTYPE', 1, true) then return head end
 local exists, digest = head ~= '' or redis.call('EXISTS', KEYS[1]) == 1, ''
 if exists and type(head) == 'string' and string.find(head, '^\255\204[123]') then
@@ -44,14 +48,10 @@ if not matches then return {'unmatched', clock, digest} end
 
 local ends = ARGV[6] == '-1' and 999999999999999 or now + tonumber(ARGV[6])
 local entry = '\255\204' .. ARGV[5] .. string.rep('\0', 24) .. string.rep('0', 15)
-  .. string.format('%015.0f', ends) .. string.rep('0', 65) .. ARGV[7]
+  .. pad(ends) .. string.rep('0', 65) .. ARGV[7]
 if ARGV[5] == '1T' and (exists or head ~= '') then -- on a full Redis a tombstone may replace a key, but not add one
   local life = redis.call('PTTL', KEYS[1]) -- for a write that changes nothing
   if life < 0 then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], math.max(life, 1)) end
 end
-if ARGV[6] == '-1' then
-  redis.call('SET', KEYS[1], entry)
-else
-  redis.call('SET', KEYS[1], entry, 'PX', ARGV[6])
-end
+write_entry(KEYS[1], entry, ARGV[6] ~= '-1' and ARGV[6])
 return {'stored', clock}

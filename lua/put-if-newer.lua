@@ -18,20 +18,21 @@
 --   late now            began after not-after; nothing was done
 --   stored now
 --   same now            the key holds this version with these bytes already
---   alike now entry     the key holds this version, but one of the two is not in format 1: the caller compares
+--   alike now entry     the key holds this version, but the entry is staged or one of the two is not in format 1: the caller compares
 --   older now version   the key was left alone; version: the one it is at
--- Keeps: I2 I4 I7 I8 I15 I43
+-- Keeps: I2 I4 I7 I8 I15 I43 I49
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
+-- include write-entry.lua
 -- include store-value.lua
 if string.byte(ARGV[5], 47) == 0 and is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
 local tail, least, value = ARGV[5], string.rep('0', 20), false
 local floor, floor_left = string.rep('0', 35), 0
-local entry = redis.pcall('GET', KEYS[1])
+local entry = redis.pcall('GETRANGE', KEYS[1], '0', '173')
 if type(entry) == 'table' and not string.find(entry.err, 'WRONGTYPE', 1, true) then return entry end
 if type(entry) == 'string' and #entry >= 174 and string.find(entry, '^\255\204[123]')
   and not string.find(string.sub(entry, 29, 143), '%D') then
@@ -45,7 +46,8 @@ if type(entry) == 'string' and #entry >= 174 and string.find(entry, '^\255\204[1
 end
 
 local version = string.sub(tail, 1, 20)
-if version == least and value and string.sub(entry, 3, 3) .. ARGV[7] ~= '11' then return {'alike', clock, entry} end
+if version == least and value then entry = redis.call('GET', KEYS[1]) end
+if version == least and value and (IS_STAGED or string.sub(entry, 3, 3) .. ARGV[7] ~= '11') then return {'alike', clock, entry} end
 if version == least and value and string.sub(entry, 168, 169) == string.sub(tail, 45, 46)
   and string.sub(entry, 175 + string.byte(entry, 170)) == string.sub(tail, 52 + string.byte(tail, 47)) then
   return {'same', clock}
@@ -55,9 +57,5 @@ if version < least or version == least and (value or ARGV[6] ~= '1') then return
 local ends = ARGV[4] == '-1' and 999999999999999 or now + tonumber(ARGV[4])
 entry = '\255\204' .. ARGV[7] .. 'V' .. string.rep('\0', 24) .. string.format('%015.0f', now)
   .. string.format('%015.0f', ends) .. floor .. string.rep('0', 30) .. tail
-if ARGV[4] == '-1' then
-  redis.call('SET', KEYS[1], entry)
-else
-  redis.call('SET', KEYS[1], entry, 'PX', string.format('%.0f', math.max(tonumber(ARGV[8]), floor_left)))
-end
+write_entry(KEYS[1], entry, ARGV[4] ~= '-1' and string.format('%.0f', math.max(tonumber(ARGV[8]), floor_left)))
 return {'stored', clock}

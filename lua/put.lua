@@ -15,21 +15,22 @@
 -- Replies
 --   late now      began after not-after; nothing was done
 --   stored now
--- Keeps: I2 I4 I7 I8 I43
+-- Keeps: I2 I4 I7 I8 I43 I49
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local clock = string.format('%.0f', now)
+-- include pad.lua
+local clock = pad(now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
 -- include store-value.lua
+-- include write-entry.lua
+-- include publish.lua
+local no_token, no_floor = string.rep('\0', 24), string.rep('0', 65)
+
+-- For each key:
 if is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
-if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
-local ends = ARGV[5] == '-1' and 999999999999999 or now + tonumber(ARGV[5])
-local entry = '\255\204' .. ARGV[4] .. string.rep('\0', 24) .. string.format('%015.0f', now)
-  .. string.format('%015.0f', ends) .. string.rep('0', 65) .. ARGV[6]
-if ARGV[5] == '-1' then
-  redis.call('SET', KEYS[1], entry)
-else
-  redis.call('SET', KEYS[1], entry, 'PX', ARGV[7])
-end
+publish()
+local ends = ARGV[5] == '-1' and 999999999999999 or now + ARGV[5]
+local entry = '\255\204' .. ARGV[4] .. no_token .. clock .. pad(ends) .. no_floor .. ARGV[6]
+write_entry(KEYS[1], entry, ARGV[5] ~= '-1' and ARGV[7])
 return {'stored', clock}

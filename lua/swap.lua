@@ -21,12 +21,13 @@
 --   late now                began after not-after; nothing was done
 --   done now
 --   conflict now revision   the key has this revision and was left alone
--- Keeps: I2 I4 I7 I8 I43
+-- Keeps: I2 I4 I7 I8 I43 I49
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local clock = string.format('%.0f', now)
 if now > tonumber(ARGV[1]) then return {'late', clock} end
 
+-- include write-entry.lua
 -- include store-value.lua
 if ARGV[10] == 'cache' and is_store_value(KEYS[1]) then return {err = STORE_VALUE} end
 if ARGV[2] ~= '' then redis.call('PUBLISH', ARGV[2], ARGV[3]) end
@@ -53,6 +54,6 @@ elseif ARGV[7] == '' then
   if ends == NEVER then redis.call('PERSIST', KEYS[1]) else redis.call('PEXPIRE', KEYS[1], left) end
 else
   local entry = '\255\204' .. ARGV[7] .. times .. string.rep('0', 65) .. ARGV[8]
-  if ends == NEVER then redis.call('SET', KEYS[1], entry) else redis.call('SET', KEYS[1], entry, 'PX', left) end
+  write_entry(KEYS[1], entry, ends ~= NEVER and left)
 end
 return {'done', clock}

@@ -17,7 +17,7 @@ for i = 1, #keys do
     used = used + #varying
   end
   local ok, reply = pcall(body)
-  if not ok or reply.err then reply = {'failed'} end
+  if not ok or reply.err then reply = {'failed', {err = reply.err or tostring(reply)}} end
   first = first or reply
   for j = 1, #reply do
     if not all and reply[j] ~= first[j] then

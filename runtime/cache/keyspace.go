@@ -31,6 +31,28 @@ func NewKeyspace(s Space, in *l1.Namespace) *Keyspace {
 // HasLoader reports whether a key that is missing here may still exist in a source.
 func (k *Keyspace) HasLoader() bool { return k.cache.loader != nil }
 
+// KeepsOrder reports whether that many puts of distinct keys may be passed to one PutAll in [Keyspace.InOrder].
+// bytes is the size of their keys and values. Each put must also be accepted alone.
+func (k *Keyspace) KeepsOrder(puts, bytes int) bool { return k.l1.PutsInOneStep(puts, bytes) }
+
+// InOrder calls putAll, which must store puts that [Keyspace.KeepsOrder] has accepted. No reader of this
+// instance then sees one of the values, and afterwards the predecessor of another.
+func (k *Keyspace) InOrder(puts []Put, putAll func()) {
+	if len(puts) == 1 {
+		putAll()
+		return
+	}
+	for _, p := range puts {
+		k.cache.stamps.Suspend(p.Key)
+	}
+	defer func() {
+		for _, p := range puts {
+			k.cache.stamps.Resume(p.Key)
+		}
+	}()
+	putAll()
+}
+
 // Scan returns one page of the keys for which match is true, and the next cursor. An iteration
 // starts and ends with cursor 0, and a page may be empty. A key that exists throughout is returned
 // at least once, unless its cluster slot moves. count is a hint for the work per page. Errors are

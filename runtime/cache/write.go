@@ -42,12 +42,7 @@ type Put struct {
 // PutAll is Put of several values together: of two for one key the later stays.
 // It answers one error per value, in their order; one that fails fails alone.
 func (c *Cache) PutAll(ctx context.Context, puts []Put) []error {
-	errs := make([]error, len(puts))
-	fills := make([]l1.KeyFill, len(puts))
-	for i, p := range puts {
-		fills[i].Key = p.Key
-		fills[i].Fill, errs[i] = c.putFill(p.Key, p.Value, p.PutOptions)
-	}
+	fills, errs := c.putFills(puts)
 	refused := c.admitPuts(ctx, fills, errs)
 	c.createTags(ctx, fills, errs)
 	c.sendPuts(ctx, fills, errs)
@@ -55,16 +50,32 @@ func (c *Cache) PutAll(ctx context.Context, puts []Put) []error {
 	return errs
 }
 
-// sendPuts stores the fills whose error is nil, and sets that to the outcome.
-func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
-	var keys []string
-	var fills []l1.KeyFill
-	var at []int
+// putFills returns the fill or the error of each put.
+func (c *Cache) putFills(puts []Put) ([]l1.KeyFill, []error) {
+	fills, errs := make([]l1.KeyFill, len(puts)), make([]error, len(puts))
+	for i, p := range puts {
+		fills[i].Key = p.Key
+		fills[i].Fill, errs[i] = c.putFill(p.Key, p.Value, p.PutOptions)
+	}
+	return fills, errs
+}
+
+// withoutErrors returns the fills whose error is nil, with their keys and indexes. They overwrite all.
+func withoutErrors(all []l1.KeyFill, errs []error) (keys []string, fills []l1.KeyFill, at []int) {
+	keys, at = make([]string, 0, len(all)), make([]int, 0, len(all))
+	fills = all[:0]
 	for i, f := range all {
 		if errs[i] == nil {
-			keys, fills, at = append(keys, f.Key), append(fills, f), append(at, i)
+			keys, at = append(keys, f.Key), append(at, i)
+			fills = append(fills, f)
 		}
 	}
+	return keys, fills, at
+}
+
+// sendPuts stores the fills whose error is nil, and sets that to the outcome. It overwrites all.
+func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
+	keys, fills, at := withoutErrors(all, errs)
 	if len(fills) == 0 {
 		return
 	}

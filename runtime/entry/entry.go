@@ -289,20 +289,16 @@ func digest(fields, body string) string {
 	return string(h.Sum(nil))
 }
 
-// Tail is the part of a stored value or negative entry that its writer
-// decides: the bytes from the version to the end. The script that stores it
-// puts the head with the server's times before it.
-func Tail(version uint64, writeID Token, b Body) (string, error) {
-	return tailOf(version, writeID, b, "")
-}
+// TailAt is the offset of an entry's tail, which its writer decides: the bytes from the version to the end.
+const TailAt = versionAt
 
 // AppendDraft appends a whole entry in which the fields between the state and the version are unused.
-// The fill script sets them.
-func AppendDraft(buffer []byte, s State, version uint64, writeID Token, b Body) ([]byte, error) {
-	text, err := fields(version, writeID, b, 0)
-	buffer = slices.Grow(buffer, HeaderSize+len(b.ContentType)+b.extensionSize()+len(b.stored()))
+// The script that stores it sets them. digest is empty, or the result of Digest.
+func AppendDraft(buffer []byte, s State, version uint64, writeID Token, b Body, digest string) ([]byte, error) {
+	text, err := fields(version, writeID, b, len(digest))
+	buffer = slices.Grow(buffer, HeaderSize+len(digest)+len(b.ContentType)+b.extensionSize()+len(b.stored()))
 	buffer = append(append(buffer, magic...), byte(b.Format()), byte(s))
-	for _, part := range [...]string{unusedFields, text, b.ContentType, b.extension(), b.stored()} {
+	for _, part := range [...]string{unusedFields, text, digest, b.ContentType, b.extension(), b.stored()} {
 		buffer = append(buffer, part...)
 	}
 	return buffer, err
@@ -310,17 +306,15 @@ func AppendDraft(buffer []byte, s State, version uint64, writeID Token, b Body) 
 
 var unusedFields = strings.Repeat("\x00", issuedAt-tokenAt) + strings.Repeat("0", versionAt-issuedAt)
 
-// SealedTail is a Tail with its digest.
-func SealedTail(version uint64, writeID Token, b Body) (tail, sum string, err error) {
+// Digest returns the digest that seals a store's entry.
+func Digest(version uint64, writeID Token, b Body) (string, error) {
 	plain := b
 	plain.Compressed = ""
 	text, err := fields(version, writeID, plain, DigestSize)
 	if err != nil {
-		return "", "", err
+		return "", err
 	}
-	sum = digest(text, b.ContentType+b.Payload)
-	tail, err = tailOf(version, writeID, b, sum)
-	return tail, sum, err
+	return digest(text, b.ContentType+b.Payload), nil
 }
 
 func tailOf(version uint64, writeID Token, b Body, digest string) (string, error) {

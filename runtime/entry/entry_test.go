@@ -152,7 +152,7 @@ func TestDecodeTellsForeignFromNewer(t *testing.T) {
 // no longer what was stored; and equal bytes written again have another digest.
 func TestADigestCoversWhatTheWriterDecided(t *testing.T) {
 	e := golden[1].entry
-	_, sum, err := SealedTail(e.Version, e.WriteID, e.Body)
+	sum, err := Digest(e.Version, e.WriteID, e.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestADigestCoversWhatTheWriterDecided(t *testing.T) {
 			t.Errorf("byte %d flipped: %v", at, err)
 		}
 	}
-	if _, again, _ := SealedTail(e.Version, tokenB, e.Body); again == sum {
+	if again, _ := Digest(e.Version, tokenB, e.Body); again == sum {
 		t.Error("two writes of equal bytes have one digest")
 	}
 }
@@ -178,13 +178,13 @@ func TestADigestCoversWhatTheWriterDecided(t *testing.T) {
 // TestADigestIsOfThePayload: however it is stored, and whether or not it is.
 func TestADigestIsOfThePayload(t *testing.T) {
 	e := golden[1].entry
-	_, plain, err := SealedTail(e.Version, e.WriteID, e.Body)
+	plain, err := Digest(e.Version, e.WriteID, e.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
 	short := e.Body
 	short.Compressed = "short"
-	_, sum, err := SealedTail(e.Version, e.WriteID, short)
+	sum, err := Digest(e.Version, e.WriteID, short)
 	if err != nil || sum != plain {
 		t.Errorf("compressed the digest is %x and not %x, %v", sum, plain, err)
 	}

@@ -51,6 +51,23 @@ func (n *Namespace) FillAll(ctx context.Context, fills []KeyFill) []FillOutcome 
 // allows. Of two for a key only the later is sent: a pipeline may be sent in part
 // once more, so it keeps no order. It answers one error per key.
 func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
+	return n.putAll(ctx, puts, false)
+}
+
+// PutAllSealed is PutAll for a store, whose puts are those of PutSealed.
+func (n *Namespace) PutAllSealed(ctx context.Context, puts []KeyFill) []error {
+	return n.putAll(ctx, puts, true)
+}
+
+// PutsInOneStep reports whether Redis applies that many puts of distinct keys at once, if they
+// come from one call of PutAll or PutAllSealed. bytes is the size of their keys and values.
+// Each put must also be accepted alone.
+func (n *Namespace) PutsInOneStep(puts, bytes int) bool {
+	conn := n.client.redis.Conn()
+	return conn != nil && script.FitsOneScript(conn, puts, bytes+puts*(len(n.prefix)+entry.HeaderSize+entry.DigestSize))
+}
+
+func (n *Namespace) putAll(ctx context.Context, puts []KeyFill, sealed bool) []error {
 	errs := make([]error, len(puts))
 	later := make(map[string]int, len(puts))
 	for i, p := range puts {
@@ -62,33 +79,43 @@ func (n *Namespace) PutAll(ctx context.Context, puts []KeyFill) []error {
 		_, failures := n.publisher.Write(ctx, t.Items...)
 		for j, err := range failures {
 			i := t.Indexes[j]
-			n.remember(sent, err, failover.Write{Kind: failover.Put, Key: puts[i].Key, ID: ids[i]})
+			if !sealed {
+				n.remember(sent, err, failover.Write{Kind: failover.Put, Key: puts[i].Key, ID: ids[i]})
+			}
 			outlast(err)
 			errs[i] = err
 		}
 	}
-	var t transport.Batch[broadcast.Write]
+	room := min(len(puts), keysPerTrip)
+	t := transport.Batch[broadcast.Write]{Items: make([]broadcast.Write, 0, room), Indexes: make([]int, 0, room)}
 	for i, p := range puts {
 		if later[p.Key] != i {
 			continue
 		}
 		ids[i] = n.tokens.Next()
-		e, err := n.encode(p.Fill, ids[i], false)
+		e, err := n.encode(p.Fill, ids[i], sealed)
 		if err != nil {
 			errs[i] = err
 			continue
 		}
-		left := ttl(p.Fill.TTL)
-		if p.Fill.ExpiredFor > 0 {
-			left = "-" + milliseconds(max(p.Fill.ExpiredFor, 2*time.Millisecond)) // -1 would mean forever
-		}
-		t.Add(n.newWrite(script.Put, []string{p.Key}, e.state, left, e.tail, ttl(p.Fill.Keep())), i, len(e.tail), send)
+		t.Add(n.putWrite(p.Key, p.Fill, e), i, len(e.tail), send)
 	}
 	t.Flush(send)
 	for i, p := range puts {
 		errs[i] = errs[later[p.Key]]
 	}
 	return errs
+}
+
+func (n *Namespace) putWrite(key string, f Fill, e written) broadcast.Write {
+	if e.digest != "" {
+		return n.putIfMatchWrite(key, f, e, always)
+	}
+	left := ttl(f.TTL)
+	if f.ExpiredFor > 0 {
+		left = "-" + milliseconds(max(f.ExpiredFor, 2*time.Millisecond)) // -1 would mean forever
+	}
+	return n.newPut(script.Put, key, e, e.state, left, e.tail, ttl(f.Keep()))
 }
 
 // KeyContent is one reclaim of a batch.

@@ -71,3 +71,10 @@ func (c *Client) broadcastOptions() broadcast.Options {
 func (n *Namespace) newWrite(s *script.Script, keys []string, args ...string) broadcast.Write {
 	return broadcast.Write{Call: s.Call(n.keys(keys...), args...), FrameKeys: keys}
 }
+
+// newPut is newWrite for a script that stores e, whose tail is among args.
+func (n *Namespace) newPut(s *script.Script, key string, e written, args ...string) broadcast.Write {
+	w := n.newWrite(s, []string{key}, args...)
+	w.Call = w.WithDraft(e.draft)
+	return w
+}

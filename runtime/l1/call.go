@@ -20,21 +20,12 @@ func (n *Namespace) one(ctx context.Context, c script.Call) (script.Reply, error
 	return replies[0], errs[0]
 }
 
-// coalesced is like one, but shares the round trip with concurrent calls, and then outlasts the
-// cancellation of ctx. Calls stay alone in a cluster, where one unresponsive primary would delay
-// them all, and if they are large or have their own deadline.
+// coalesced is like one, but may share the round trip with concurrent calls, and then outlasts the
+// cancellation of ctx.
 func (n *Namespace) coalesced(ctx context.Context, c script.Call) (script.Reply, error) {
-	_, hasDeadline := ctx.Deadline()
-	share := !hasDeadline && ctx.Err() == nil && script.Size(c) <= shortAnswer && !n.client.redis.IsCluster()
-	b, index := n.calls.Join(c, share)
-	if index == 0 {
-		if b.Shared {
-			ctx = context.Background()
-		}
-		n.calls.Send(b, func(calls []script.Call) ([]script.Reply, []error) { return n.do(ctx, 0, calls...) })
-	}
-	<-b.Done
-	return b.Results[index], b.Errs[index]
+	return n.calls.Run(ctx, n.client.redis, c, script.Size(c), func(ctx context.Context, calls []script.Call) ([]script.Reply, []error) {
+		return n.do(ctx, 0, calls...)
+	})
 }
 
 // do runs calls in one round trip, and schedules the release of leases that failures leave behind.

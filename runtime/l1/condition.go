@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
+	"github.com/cocache/cocache/runtime/internal/broadcast"
 	"github.com/cocache/cocache/runtime/internal/failover"
 	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/invalidation"
@@ -75,26 +76,30 @@ func (n *Namespace) swap(ctx context.Context, key string, f Fill, condition stri
 	if err != nil {
 		return Swapped{}, err
 	}
-	r, err := n.writeOne(ctx, script.PutIfMatch, key, condition, e.state, ttl(f.TTL), e.tail)
+	r, err := n.writeOne(ctx, n.putIfMatchWrite(key, f, e, condition))
 	if err == nil && r.Tag == script.TagUnmatched {
 		return Swapped{Digest: r.Text(0), WriteID: id}, r.Err()
 	}
 	return Swapped{Done: err == nil, Digest: e.digest, WriteID: id}, err
 }
 
+func (n *Namespace) putIfMatchWrite(key string, f Fill, e written, condition string) broadcast.Write {
+	return n.newPut(script.PutIfMatch, key, e, condition, e.state, ttl(f.TTL), e.tail)
+}
+
 // writeOne runs one write of one key; it returns when the write can no longer begin.
-func (n *Namespace) writeOne(ctx context.Context, s *script.Script, key string, args ...string) (script.Reply, error) {
-	replies, errs := n.publisher.Write(ctx, n.newWrite(s, []string{key}, args...))
+func (n *Namespace) writeOne(ctx context.Context, w broadcast.Write) (script.Reply, error) {
+	replies, errs := n.publisher.Write(ctx, w)
 	outlast(errs[0])
 	return replies[0], errs[0]
 }
 
 // writeVersion is writeOne for a write that outdates the versions below the given one. It is
 // remembered even if it changes nothing, because Redis may lose the later version that it found.
-func (n *Namespace) writeVersion(ctx context.Context, s *script.Script, key string, version uint64, args ...string) (script.Reply, error) {
+func (n *Namespace) writeVersion(ctx context.Context, version uint64, w broadcast.Write) (script.Reply, error) {
 	sent := time.Now()
-	r, err := n.writeOne(ctx, s, key, args...)
-	n.remember(sent, err, failover.Write{Kind: invalidation.KindFloor, Key: key, Version: version})
+	r, err := n.writeOne(ctx, w)
+	n.remember(sent, err, failover.Write{Kind: invalidation.KindFloor, Key: w.FrameKeys[0], Version: version})
 	return r, err
 }
 
@@ -111,7 +116,7 @@ func (n *Namespace) DeleteCopy(ctx context.Context, key string) (existed bool, e
 
 func (n *Namespace) delete(ctx context.Context, key string, isStore bool) (existed bool, err error) {
 	sent := time.Now()
-	r, err := n.writeOne(ctx, script.Delete, key, writer(isStore))
+	r, err := n.writeOne(ctx, n.newWrite(script.Delete, []string{key}, writer(isStore)))
 	n.remember(sent, err, failover.Write{Kind: invalidation.KindPurge, Key: key})
 	return yes(r, err)
 }
@@ -120,7 +125,7 @@ func (n *Namespace) delete(ctx context.Context, key string, isStore bool) (exist
 // instance.
 func (n *Namespace) Evict(ctx context.Context, key string, tombstoneTTL time.Duration) error {
 	sent := time.Now()
-	_, err := n.writeOne(ctx, script.Invalidate, key, "0", milliseconds(tombstoneTTL), writer(false))
+	_, err := n.writeOne(ctx, n.newWrite(script.Invalidate, []string{key}, "0", milliseconds(tombstoneTTL), writer(false)))
 	n.remember(sent, err, failover.Write{Kind: invalidation.KindKey, Key: key})
 	return err
 }
@@ -141,7 +146,7 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 	if err != nil {
 		return 0, err
 	}
-	r, err := n.writeVersion(ctx, script.PutIfNewer, key, f.Version, ttl(f.TTL), e.tail, flag(equal), e.state[:1], ttl(f.Keep()))
+	r, err := n.writeVersion(ctx, f.Version, n.newPut(script.PutIfNewer, key, e, ttl(f.TTL), e.tail, flag(equal), e.state[:1], ttl(f.Keep())))
 	if err == nil && r.Tag == script.TagAlike {
 		return n.alike(r, f)
 	}
@@ -173,8 +178,8 @@ func older(r script.Reply, err error) (current uint64, failure error) {
 // DropIfNewer removes what is older than a version, which then is the least that may
 // be stored; if the key is at that version or a later one, current is the key's.
 func (n *Namespace) DropIfNewer(ctx context.Context, key string, version uint64, remains Remains) (existed bool, current uint64, err error) {
-	r, err := n.writeVersion(ctx, script.DropIfNewer, key, version, fmt.Sprintf("%020d", version),
-		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL), remains.writer())
+	r, err := n.writeVersion(ctx, version, n.newWrite(script.DropIfNewer, []string{key}, fmt.Sprintf("%020d", version),
+		milliseconds(remains.TombstoneTTL), milliseconds(remains.StaleTTL), remains.writer()))
 	if err == nil && r.Tag == script.TagDropped {
 		existed, err = yes(r, nil)
 		return existed, 0, err

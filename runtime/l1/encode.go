@@ -2,12 +2,14 @@ package l1
 
 import (
 	"fmt"
+	"unsafe"
 
 	"github.com/cocache/cocache/runtime/entry"
 )
 
 // written is an entry as scripts take it.
 type written struct {
+	draft  string // the whole entry, of which state and tail are parts
 	state  string // the format and the state's letter
 	tail   string
 	digest string // of a sealed one
@@ -21,18 +23,25 @@ func (n *Namespace) compressed(f Fill) entry.Body {
 	return f.Body
 }
 
-// encode makes an entry of f.
-func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (e written, err error) {
-	f.Body = n.compressed(f)
-	e.state = string([]byte{byte(f.Body.Format()), byte(f.State)})
+// encode makes an entry of f. A sealed one has a digest.
+func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (written, error) {
+	return n.encodeIn(new([]byte), f, id, sealed)
+}
+
+// encodeIn is encode with a buffer, which must not change while the result is in use.
+func (n *Namespace) encodeIn(buffer *[]byte, f Fill, id entry.Token, sealed bool) (e written, err error) {
+	body := n.compressed(f)
 	if sealed {
-		e.tail, e.digest, err = entry.SealedTail(f.Version, id, f.Body)
-	} else {
-		e.tail, err = entry.Tail(f.Version, id, f.Body)
+		e.digest, err = entry.Digest(f.Version, id, body)
+	}
+	if err == nil {
+		*buffer, err = entry.AppendDraft((*buffer)[:0], f.State, f.Version, id, body, e.digest)
 	}
 	if err != nil {
 		return written{}, fmt.Errorf("encode entry: %w", err)
 	}
+	e.draft = unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
+	e.state, e.tail = e.draft[entry.StateAt-1:entry.StateAt+1], e.draft[entry.TailAt:]
 	return e, nil
 }
 

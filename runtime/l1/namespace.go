@@ -4,13 +4,11 @@ import (
 	"context"
 	"crypto/sha1"
 	"encoding/hex"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
-	"unsafe"
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
@@ -36,7 +34,7 @@ type Namespace struct {
 	longRead  transport.Semaphore // see awaitLongRead
 	hitRate   transport.HitRate
 	reader    *transport.BatchReader
-	calls     coalesce.Pacer[script.Call, script.Reply]
+	calls     script.Coalescer[script.Call]
 	additions coalesce.Group[[]invalidation.Prefix, struct{}]
 	adding    chan struct{} // holds one while a batch of additions is sent
 }
@@ -158,16 +156,16 @@ var drafts = sync.Pool{New: func() any { return new([]byte) }}
 const maxPooledDraft = 64 << 10
 
 // fillCall encodes the entry in buffer, which must not change while the call is in use.
-func (n *Namespace) fillCall(key string, token entry.Token, f Fill, buffer *[]byte) (call script.Call, err error) {
-	if *buffer, err = entry.AppendDraft((*buffer)[:0], f.State, f.Version, token, n.compressed(f)); err != nil {
-		return script.Call{}, fmt.Errorf("encode entry: %w", err)
+func (n *Namespace) fillCall(key string, token entry.Token, f Fill, buffer *[]byte) (script.Call, error) {
+	e, err := n.encodeIn(buffer, f, token, false)
+	if err != nil {
+		return script.Call{}, err
 	}
-	draft := unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
 	renews := flag(f.Renews)
 	if f.Renews && f.KeepsID {
 		renews = "2"
 	}
-	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)), nil
+	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), e.draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)).WithDraft(e.draft), nil
 }
 
 func filled(r script.Reply, err error) (Filled, error) {

@@ -109,7 +109,7 @@ func (s Sets) ReadAll(ctx context.Context, keys []string, ask Ask) []Outcome {
 // Add adds members and sets the set's life anew; full is true, and nothing done, when
 // it would have more than most.
 func (s Sets) Add(ctx context.Context, key string, list []string, life time.Duration, most int) (changed int, full bool, err error) {
-	r, err := s.writeOne(ctx, script.SetAdd, key, setArgs(list, life, strconv.Itoa(most))...)
+	r, err := s.writeOne(ctx, s.newWrite(script.SetAdd, []string{key}, setArgs(list, life, strconv.Itoa(most))...))
 	if err != nil || r.Tag == script.TagFull {
 		return 0, err == nil, err
 	}
@@ -118,7 +118,7 @@ func (s Sets) Add(ctx context.Context, key string, list []string, life time.Dura
 
 // Remove removes members and sets the life of what is left anew.
 func (s Sets) Remove(ctx context.Context, key string, list []string, life time.Duration) (changed int, err error) {
-	r, err := s.writeOne(ctx, script.SetRemove, key, setArgs(list, life)...)
+	r, err := s.writeOne(ctx, s.newWrite(script.SetRemove, []string{key}, setArgs(list, life)...))
 	if err != nil {
 		return 0, err
 	}
@@ -127,7 +127,7 @@ func (s Sets) Remove(ctx context.Context, key string, list []string, life time.D
 
 // Replace makes a set of exactly these members, of which there is one at least.
 func (s Sets) Replace(ctx context.Context, key string, list []string, life time.Duration) error {
-	_, err := s.writeOne(ctx, script.SetReplace, key, setArgs(list, life)...)
+	_, err := s.writeOne(ctx, s.newWrite(script.SetReplace, []string{key}, setArgs(list, life)...))
 	return err
 }
 

@@ -14,8 +14,7 @@ func (n *Namespace) SizeOf(key string, f Fill, sealed bool) int64 {
 	if err != nil {
 		return 0 // the write fails with the same error
 	}
-	empty, _ := entry.Tail(0, entry.Token{}, entry.Body{Codec: f.Body.Codec}) // valid, since f is
-	size := transport.KeySize(n.prefix+key, int64(entry.HeaderSize+len(e.tail)-len(empty)))
+	size := transport.KeySize(n.prefix+key, int64(len(e.draft)))
 	for _, w := range f.Body.Validity.Witnesses.List() {
 		if w.Tag && w.ID == "" { // the ID will be stored in the entry and in the tag's key
 			size += transport.KeySize(n.client.tagKey(w.Namespace, w.Name), 2*int64(len(entry.Token{})))

@@ -235,7 +235,8 @@ func TestPutsThatGoTogetherAreAnnouncedEach(t *testing.T) {
 					w.Fatal(err)
 				}
 				next := w.hear()
-				if err := errors.Join(w.a.PutAll(ctx, []KeyFill{{Key: "k", Fill: value("v")}, {Key: "l", Fill: value("v")}})...); err != nil {
+				// The second value is too large to share the frame of the first.
+				if err := errors.Join(w.a.PutAll(ctx, []KeyFill{{Key: "k", Fill: value("v")}, {Key: "l", Fill: value(largePayload)}})...); err != nil {
 					w.Fatal(err)
 				}
 				next()

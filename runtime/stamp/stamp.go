@@ -38,7 +38,7 @@ func (s Stamp) Stripe() int { return int(s.stripe) }
 // groupSize is how many stripes are allocated together.
 const groupSize = 32
 
-// Table is one namespace's stamps in this process. All stripes take 96 KiB, so each group of them
+// Table is one namespace's stamps in this process. All stripes take 112 KiB, so each group of them
 // is allocated when one of its keys is first used.
 type Table struct {
 	id      uint64 // unique in the process
@@ -53,8 +53,9 @@ type Table struct {
 
 type group struct {
 	// bumped has the Time of each stripe's last Bump, or 0. Hits read it, so it is kept compact.
-	bumped  [groupSize]atomic.Uint64
-	stripes [groupSize]stripe
+	bumped      [groupSize]atomic.Uint64
+	stripes     [groupSize]stripe
+	suspensions [groupSize]atomic.Int32 // see Suspend
 }
 
 type stripe struct {
@@ -115,7 +116,28 @@ func (t *Table) stripeOf(key string) uint32 { return t.hashOf(key) % Stripes }
 // Note returns the key's stamp as it is now.
 func (t *Table) Note(key string) Stamp {
 	i := t.stripeOf(key)
-	return Stamp{stripe: i, count: t.stripe(i).count.Load()}
+	g := t.group(i)
+	s := &g.stripes[i%groupSize]
+	noted := Stamp{stripe: i, count: s.count.Load()}
+	// This check comes last, so that it sees a suspension that preceded the bump that was noted.
+	if g.suspensions[i%groupSize].Load() > 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.count.Store(uint64(tick(func(Time) {})))
+	}
+	return noted
+}
+
+// Suspend makes each stamp of the key outdated as soon as it is noted, until Resume. A read that
+// begins meanwhile thus leaves no copy, and no later reader joins it.
+func (t *Table) Suspend(key string) { t.suspensions(key).Add(1) }
+
+// Resume ends one suspension of the key.
+func (t *Table) Resume(key string) { t.suspensions(key).Add(-1) }
+
+func (t *Table) suspensions(key string) *atomic.Int32 {
+	i := t.stripeOf(key)
+	return &t.group(i).suspensions[i%groupSize]
 }
 
 // Bump makes every stamp noted for the key so far outdated. When it returns, no

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/frame"
+	"github.com/cocache/cocache/runtime/internal/script"
 	"github.com/cocache/cocache/runtime/internal/transport"
 )
 
@@ -21,6 +22,7 @@ type Publisher struct {
 
 	owner     *Broadcaster
 	bulk      transport.BulkLimiter
+	writes    script.Coalescer[Write]
 	fleet     bool // see StartFleetPulse
 	wasSteady bool // in its last announcement; used only by the heartbeat
 }

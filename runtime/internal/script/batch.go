@@ -18,30 +18,41 @@ const (
 	maxBatchBytes = 128 << 10 // of keys and arguments
 )
 
-// tagFailed stands in a batch's reply for a call that has raised an error.
+// FitsOneScript reports whether calls of a script with a batch form run as one, provided that each fits alone.
+// bytes is the size of their keys and entries. The limits leave room for frames and the other arguments.
+func FitsOneScript(conn *transport.Conn, calls, bytes int) bool {
+	return conn.AcceptsManyKeys() && calls <= maxBatchCalls && bytes <= min(calls*stagedFrom/2, maxBatchBytes/4)
+}
+
+// tagFailed stands in a batch's reply for a call that has raised an error. The error follows it.
 const tagFailed = "failed"
 
 // batch is calls of one script, by their indexes.
 type batch struct {
 	script  *Script
+	frame   string
 	indexes []int
 	bytes   int
 }
 
-// sendBatched is like send. A call that fails within a batch is repeated alone, which returns its error.
-func sendBatched(ctx context.Context, conn *transport.Conn, calls []Call) ([]Reply, []error) {
+// sendBatched is send with as few invocations as the server allows.
+func sendBatched(ctx context.Context, conn *transport.Conn, calls []Call, trailer *Trailer) ([]Reply, []error) {
+	alone := func(calls []Call) ([]Reply, []error) { return send(ctx, conn, calls, parseReply, trailer) }
+	if len(calls) == 1 || !conn.AcceptsManyKeys() {
+		return alone(calls)
+	}
 	batches := batchesOf(calls)
 	if len(batches) == len(calls) {
-		return send(ctx, conn, calls, parseReply, nil)
+		return alone(calls)
 	}
 	invocations := make([]Call, len(batches))
 	for i, b := range batches {
 		invocations[i] = b.invocation(calls)
 	}
-	results, failures := send(ctx, conn, invocations, parseArray, nil)
+	results, failures := send(ctx, conn, invocations, parseArray, trailer)
 
 	replies, errs := make([]Reply, len(calls)), make([]error, len(calls))
-	var again, rejected []int
+	var rejected []int
 	for i, b := range batches {
 		parts, err := results[i], failures[i]
 		isCommon := len(b.indexes) == 1 || b.replySize(parts) == len(parts)
@@ -54,18 +65,17 @@ func sendBatched(ctx context.Context, conn *transport.Conn, calls []Call) ([]Rep
 			switch {
 			case err != nil:
 				errs[at] = err
-			case tagOf(own) == tagFailed:
-				again = append(again, at)
+			case tagOf(own) == tagFailed && len(own) == 2 && own[1].Error() != nil:
+				errs[at] = own[1].Error()
 			default:
 				replies[at], errs[at] = replyOf(conn, calls[at], own)
+				replies[at].Batched = len(b.indexes) > 1
 			}
 		}
 		if len(b.indexes) > 1 && isRejection(err) {
 			rejected = append(rejected, b.indexes...)
 		}
 	}
-	alone := func(calls []Call) ([]Reply, []error) { return send(ctx, conn, calls, parseReply, nil) }
-	transport.RunSubset(calls, again, replies, errs, alone)
 	if len(rejected) > 0 {
 		rejection := errs[rejected[0]]
 		transport.RunSubset(calls, rejected, replies, errs, alone)
@@ -85,7 +95,11 @@ func isRejection(err error) bool {
 
 // replySize returns how many of parts belong to their first reply.
 func (b batch) replySize(parts []rueidis.RedisMessage) int {
-	return min(1+len(b.script.Replies[tagOf(parts)]), len(parts))
+	tag := tagOf(parts)
+	if tag == tagFailed {
+		return min(2, len(parts))
+	}
+	return min(1+len(b.script.Replies[tag]), len(parts))
 }
 
 func tagOf(parts []rueidis.RedisMessage) string {
@@ -99,16 +113,28 @@ func tagOf(parts []rueidis.RedisMessage) string {
 func batchesOf(calls []Call) (batches []batch) {
 	for i, c := range calls {
 		size, last := Size(c), len(batches)-1
+		if c.isLarge() { // the batch form takes no temporary keys
+			size = maxBatchBytes
+		}
 		for c.Script.batch != nil && last >= 0 && batches[last].script != c.Script {
 			last--
 		}
-		if c.Script.batch == nil || last < 0 || len(batches[last].indexes) == maxBatchCalls || batches[last].bytes+size > maxBatchBytes {
-			batches, last = append(batches, batch{script: c.Script}), len(batches)
+		if c.Script.batch == nil || last < 0 || !batches[last].accepts(c, size) {
+			batches, last = append(batches, batch{script: c.Script, frame: c.frame()}), len(batches)
 		}
 		b := &batches[last]
 		b.indexes, b.bytes = append(b.indexes, i), b.bytes+size
 	}
 	return batches
+}
+
+// accepts reports whether a call of the batch's script may join it. A batch publishes one frame, so the
+// sender of frames forms the batches of writes, within FitsOneScript.
+func (b batch) accepts(c Call, size int) bool {
+	if frame := c.frame(); frame != "" || b.frame != "" {
+		return frame == b.frame
+	}
+	return len(b.indexes) < maxBatchCalls && b.bytes+size <= maxBatchBytes
 }
 
 // invocation returns the call that runs the batch, in the form that lua.Batch describes.
@@ -135,5 +161,5 @@ func (b batch) invocation(calls []Call) Call {
 			args = append(args, calls[at].Args[int(position)-offset])
 		}
 	}
-	return Call{b.script.batch, keys, append(args, string(varying))}
+	return b.script.batch.Call(keys, append(args, string(varying))...)
 }

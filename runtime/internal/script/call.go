@@ -2,6 +2,7 @@ package script
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -12,10 +13,14 @@ import (
 type Call struct {
 	Script     *Script
 	Keys, Args []string
+
+	draft string // see WithDraft
 }
 
 // Call returns an invocation of s on keys, which are full names in Redis.
-func (s *Script) Call(keys []string, args ...string) Call { return Call{s, keys, args} }
+func (s *Script) Call(keys []string, args ...string) Call {
+	return Call{Script: s, Keys: keys, Args: args}
+}
 
 // Op implements transport.Command.
 func (c Call) Op() string { return c.Script.Name }
@@ -26,6 +31,14 @@ func (c Call) Key() string { return c.Keys[0] }
 // ReadOnly is true for the reads that carry no token.
 func (c Call) ReadOnly() bool {
 	return c.Script == SetRead || c.Script == Witness || c.Script == Outline || c.Script == Read && c.Args[0] == ""
+}
+
+// frame returns the message that the call publishes, or "".
+func (c Call) frame() string {
+	if args := c.Script.Args; len(args) > 2 && args[2] == "frame" {
+		return c.Args[1]
+	}
+	return ""
 }
 
 // Size returns the number of bytes in the keys and arguments of calls.
@@ -44,10 +57,7 @@ func Run(ctx context.Context, client *transport.Client, bytes int, calls []Call)
 
 // Send is Run on one connection, without retries and circuit breakers. ctx must have a deadline.
 func Send(ctx context.Context, conn *transport.Conn, calls []Call) ([]Reply, []error) {
-	if len(calls) > 1 && conn.AcceptsManyKeys() {
-		return sendBatched(ctx, conn, calls)
-	}
-	return send(ctx, conn, calls, parseReply, nil)
+	return sendBatched(ctx, conn, calls, nil)
 }
 
 // Eval is Run for a script without a contract, which returns an array of strings.
@@ -62,25 +72,39 @@ func Eval(ctx context.Context, client *transport.Client, call Call) ([]string, e
 // parser decodes the result of a call.
 type parser[R any] func(*transport.Conn, Call, rueidis.RedisResult) (R, error)
 
-// send sends calls by hash, and again by source after NOSCRIPT, which proves that the call did
-// not run.
+// send sends large calls through temporary keys, and again without those if Redis refuses that.
 func send[R any](ctx context.Context, conn *transport.Conn, calls []Call, parse parser[R], trailer *Trailer) ([]R, []error) {
 	if conn.Cluster {
 		trailer = nil
 	}
-	results, errs := sendOnce(ctx, conn, calls, parse, trailer, false)
+	stage := slices.ContainsFunc(calls, Call.isLarge) && conn.MayStage()
+	results, errs := sendCached(ctx, conn, calls, parse, trailer, stage)
+	if stage {
+		transport.RunSubset(calls, refusedStaging(conn, calls, errs), results, errs, func(calls []Call) ([]R, []error) {
+			return sendCached(ctx, conn, calls, parse, trailer, false)
+		})
+	}
+	return results, errs
+}
+
+// sendCached sends calls by hash, and again by source after NOSCRIPT, which proves that the call did
+// not run.
+func sendCached[R any](ctx context.Context, conn *transport.Conn, calls []Call, parse parser[R], trailer *Trailer, stage bool) ([]R, []error) {
+	results, errs := sendOnce(ctx, conn, calls, parse, trailer, stage, false)
 	var uncached []int
 	for i, err := range errs {
 		if e, ok := rueidis.IsRedisErr(err); ok && e.IsNoScript() {
 			uncached = append(uncached, i)
 		}
 	}
-	transport.RunSubset(calls, uncached, results, errs, func(calls []Call) ([]R, []error) { return sendOnce(ctx, conn, calls, parse, trailer, true) })
+	transport.RunSubset(calls, uncached, results, errs, func(calls []Call) ([]R, []error) {
+		return sendOnce(ctx, conn, calls, parse, trailer, stage, true)
+	})
 	return results, errs
 }
 
 // sendOnce sends calls in one pipeline. No fenced script can start after the deadline of ctx (I8).
-func sendOnce[R any](ctx context.Context, conn *transport.Conn, calls []Call, parse parser[R], trailer *Trailer, bySource bool) ([]R, []error) {
+func sendOnce[R any](ctx context.Context, conn *transport.Conn, calls []Call, parse parser[R], trailer *Trailer, stage, bySource bool) ([]R, []error) {
 	deadline, _ := ctx.Deadline()
 	var notAfter string
 	build := func(c Call) rueidis.Completed {
@@ -97,13 +121,17 @@ func sendOnce[R any](ctx context.Context, conn *transport.Conn, calls []Call, pa
 		return conn.B().Evalsha().Sha1(c.Script.sha).Numkeys(int64(len(c.Keys))).Key(c.Keys...).Arg(fence...).Arg(c.Args...).Build()
 	}
 	results, errs := make([]R, len(calls)), make([]error, len(calls))
-	if len(calls) == 1 && trailer == nil {
+	if len(calls) == 1 && trailer == nil && !stage {
 		results[0], errs[0] = parse(conn, calls[0], conn.Do(ctx, build(calls[0])))
 		return results, errs
 	}
-	commands := make(rueidis.Commands, len(calls), len(calls)+1) // with room for the trailer
-	for i, c := range calls {
-		commands[i] = build(c)
+	commands := make(rueidis.Commands, 0, len(calls)+1) // with room for the trailer
+	for _, c := range calls {
+		if stage && c.isLarge() {
+			commands = appendStaged(commands, conn, c, build)
+		} else {
+			commands = append(commands, build(c))
+		}
 	}
 	var replies []rueidis.RedisResult
 	if trailer != nil {
@@ -111,8 +139,13 @@ func sendOnce[R any](ctx context.Context, conn *transport.Conn, calls []Call, pa
 	} else {
 		replies = conn.DoMulti(ctx, commands...)
 	}
-	for i, result := range replies {
-		results[i], errs[i] = parse(conn, calls[i], result)
+	for i, c := range calls {
+		own, count := 0, 1
+		if stage && c.isLarge() {
+			own, count = 1, 3
+		}
+		results[i], errs[i] = parse(conn, c, replies[own])
+		replies = replies[count:]
 	}
 	return results, errs
 }

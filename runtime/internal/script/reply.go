@@ -14,6 +14,8 @@ type Reply struct {
 	Tag string
 	Now int64 // in Unix milliseconds
 
+	Batched bool // the call ran in one script with others
+
 	values []rueidis.RedisMessage
 	err    error
 }

@@ -5,6 +5,7 @@ package script
 import (
 	"crypto/sha1"
 	"encoding/hex"
+	"slices"
 
 	"github.com/cocache/cocache/lua"
 )
@@ -18,6 +19,9 @@ type Script struct {
 
 	sha   string
 	batch *Script // runs several calls at once; nil if the script has no such form
+
+	staged   *Script // takes its entry from a temporary key; nil if the script stores none
+	entryArg int     // the index of that entry in Call.Args
 }
 
 // Replies maps each reply tag to the names of the values that follow it.
@@ -25,13 +29,24 @@ type Replies = map[string][]string
 
 // New returns a script. One that is only passed to Eval needs no args and no replies.
 func New(name, source string, args []string, replies Replies) *Script {
-	sum := sha1.Sum([]byte(source))
-	s := &Script{Name: name, Source: source, Args: args, Replies: replies, sha: hex.EncodeToString(sum[:])}
-	if batch := lua.Batch(source); batch != "" {
-		s.batch = New(name, batch, args, replies)
+	form := func(source string) *Script {
+		if source == "" {
+			return nil
+		}
+		sum := sha1.Sum([]byte(source))
+		return &Script{Name: name, Source: source, Args: args, Replies: replies, sha: hex.EncodeToString(sum[:])}
+	}
+	s := form(source)
+	s.batch, s.staged = form(lua.Batch(source)), form(lua.Staged(source))
+	s.entryArg = max(slices.Index(args, "draft"), slices.Index(args, "tail"))
+	if s.Fenced() {
+		s.entryArg--
 	}
 	return s
 }
+
+// HasBatchForm reports whether several calls can run as one script.
+func (s *Script) HasBatchForm() bool { return s.batch != nil }
 
 // Fenced reports whether the script takes a not-after as its first argument.
 func (s *Script) Fenced() bool { return len(s.Args) > 0 && s.Args[0] == "not-after" }

@@ -42,10 +42,7 @@ func (t *Trailer) sendAfter(ctx context.Context, conn *transport.Conn, commands 
 
 // RunWithTrailer is Run, followed by t unless that is nil.
 func RunWithTrailer(ctx context.Context, client *transport.Client, bytes int, calls []Call, t *Trailer) ([]Reply, []error) {
-	if t == nil {
-		return Run(ctx, client, bytes, calls)
-	}
 	return transport.Do(ctx, client, bytes, calls, func(ctx context.Context, conn *transport.Conn, calls []Call) ([]Reply, []error) {
-		return send(ctx, conn, calls, parseReply, t)
+		return sendBatched(ctx, conn, calls, t)
 	})
 }

@@ -82,6 +82,8 @@ type Client struct {
 	policies   atomic.Pointer[[]string]  // see EvictionPolicies
 	policiesAt atomic.Pointer[time.Time] // nil while policies is
 
+	stagingPausedAt atomic.Pointer[time.Time] // see PauseStaging
+
 	mu     sync.Mutex // orders tasks.Go before cancel
 	tasks  sync.WaitGroup
 	ctx    context.Context

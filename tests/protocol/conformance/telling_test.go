@@ -64,7 +64,7 @@ var telling = []claim{
 		w.until("the second message drops the copy", func() bool { return a.get("k").Source != cache.FromL2 })
 	}, realRedis},
 
-	{"E4", "values put together go in one round trip, the last for each key, are each told, and fail alone", func(w *world) {
+	{"E4", "values put together go in one round trip, the last for each key, are told in one frame, and fail alone", func(w *world) {
 		a, told := w.instance(), w.listen()
 		a.connect()
 		var errs []error
@@ -78,7 +78,7 @@ var telling = []claim{
 		}
 		a.want("k", "v2")
 		w.near("life of l", w.life("l"), time.Hour)
-		w.until("each is told", func() bool { return strings.Join(told.keys(), " ") == "l k" })
+		w.until("each is told", func() bool { return strings.Join(told.keys(), " ") == "l,k" })
 	}, everywhere},
 
 	{"I5", "a message lost on a connection that answers is missed within a few heartbeats", func(w *world) {

@@ -18,7 +18,7 @@ var types = []claim{
 	{"J1 J4 J6 J7 J8 J28", "a type offers its own writes only, so no store can be invalidated", func(w *world) {
 		for value, writes := range map[any]string{
 			&cache.Versioned{}: "Evict ExpireTags Invalidate InvalidateAll InvalidateEverything InvalidateIfNewer InvalidateNamespace InvalidatePrefixes InvalidateTags Purge PutIfNewer",
-			&store.Store{}:     "Delete DeleteIfMatch Put PutIfMatch",
+			&store.Store{}:     "Delete DeleteIfMatch Put PutAll PutIfMatch",
 			&store.Versioned{}: "DeleteIfNewer Purge PutIfNewer",
 			&store.Sets{}:      "Add Clear Remove Replace",
 		} {

@@ -35,7 +35,7 @@ var faults = []struct {
 	{"a refresh token goes to two", lasting, copies, []string{lua.Read}, `refresh = held and 'held'`, `held = false refresh = held and 'held'`},
 	{"a refresh token never runs out", ending, copies, []string{lua.Read}, `now - issued < tonumber(ARGV[3])`, `true`},
 	{"a fill leaves the key the end of its lease", ending, copies, []string{lua.Fill},
-		`ARGV[4], 'PX', ARGV[6])`, `ARGV[4], 'KEEPTTL')`},
+		`write_entry(KEYS[1], ARGV[4], ARGV[6])`, `redis.call('SET', KEYS[1], ARGV[4], 'KEEPTTL')`},
 	{"not-after counts for nothing", cut, copies, []string{lua.Read, lua.Put, lua.Invalidate, lua.Reclaim},
 		`now > tonumber(ARGV[1])`, `false`},
 	{"versions are compared as numbers", lasting, versions, []string{lua.PutIfNewer}, `version < least or version == least`,

@@ -80,7 +80,7 @@ func (s valueState) digest() string {
 	if s.letter != entry.Value {
 		return ""
 	}
-	_, sum, err := entry.SealedTail(0, s.id, entry.Body{Payload: s.body})
+	sum, err := entry.Digest(0, s.id, entry.Body{Payload: s.body})
 	if err != nil {
 		panic(err)
 	}

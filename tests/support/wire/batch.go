@@ -56,12 +56,13 @@ func (c Command) answers(m Message) []Message {
 	parts := m.Parts
 	for i := range answers {
 		size := 1 + len(header.Replies[parts[0].Text])
+		if size == 1 { // "failed" and the error
+			answers[i], parts = parts[1], parts[2:]
+			continue
+		}
 		answers[i].Parts = parts[:size]
 		if size < len(m.Parts) { // otherwise all calls have this reply
 			parts = parts[size:]
-		}
-		if size == 1 {
-			answers[i] = Message{Kind: '-', Text: "ERR failed in a batch"}
 		}
 	}
 	return answers

@@ -170,6 +170,7 @@ type Store interface {
 	Reader
 	LocalReader
 	Put(ctx context.Context, key string, value []byte, o cache.PutOptions) (digest string, err error)
+	PutAll(ctx context.Context, puts []cache.Put) []error
 	PutIfMatch(ctx context.Context, key string, value []byte, m store.Match, o store.MatchOptions) (digest string, err error)
 	Delete(ctx context.Context, key string) (existed bool, err error)
 	DeleteIfMatch(ctx context.Context, key string, m store.Match, writeID entry.Token) error

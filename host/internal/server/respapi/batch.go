@@ -141,7 +141,12 @@ func (k *call) endBatch() (reply, error) {
 	for _, words := range b.commands {
 		var queued call
 		s.initCall(&queued, s.server.command(words[0]), words)
-		if err := s.prepare(&queued, words[0]); err != nil { // the token or the namespace may have changed
+		err := s.prepare(&queued, words[0]) // the token or the namespace may have changed
+		if err == nil && s.deferPut(&queued) {
+			continue
+		}
+		s.sendPuts()
+		if err != nil {
 			queued.answer(nil, err)(s.conn.Out)
 			continue
 		}
@@ -149,5 +154,6 @@ func (k *call) endBatch() (reply, error) {
 		s.addHolder(&queued)
 		queued.execute()(s.conn.Out)
 	}
+	s.sendPuts()
 	return func(*resp.Writer) {}, nil
 }

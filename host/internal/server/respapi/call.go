@@ -100,12 +100,7 @@ func (k *call) answer(r reply, err error) resp.Answer {
 // run carries out a command, and makes an answer of a panic, which is a fault of ours and
 // must be seen in the log.
 func (k *call) run() (r reply, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			k.server.options.Logger.Error("command panicked", "command", k.cmd.name, "panic", p, "stack", string(debug.Stack()))
-			r, err = nil, &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "unexpected error; see the service log"}
-		}
-	}()
+	defer k.recoverInto(&err)
 	k.served = 0 // a command can be repeated
 	switch {
 	case k.cmd.session != nil:
@@ -114,6 +109,14 @@ func (k *call) run() (r reply, err error) {
 		return k.runAll()
 	default:
 		return k.cmd.one[k.space.Kind](k)
+	}
+}
+
+// recoverInto must be deferred. It logs a panic, and makes it the command's error.
+func (k *call) recoverInto(err *error) {
+	if p := recover(); p != nil {
+		k.server.options.Logger.Error("command panicked", "command", k.cmd.name, "panic", p, "stack", string(debug.Stack()))
+		*err = &problem.Problem{Status: http.StatusInternalServerError, Code: "internal", Detail: "unexpected error; see the service log"}
 	}
 }
 

@@ -47,6 +47,7 @@ func (k *call) countError(err error) {
 
 // ProtocolError counts a command that ends the connection because it is malformed or too long.
 func (s *session) ProtocolError(err error) {
+	s.sendPuts()
 	if s.view != nil {
 		who := access.Client{Tokens: s.view.Access, Credential: s.who.credential}
 		access.CountError(s.view.Namespaces, who, problem.InvalidRequest(err.Error()))

@@ -29,7 +29,7 @@ func stringCommands() []*command {
 	getDel.kind = account.Invalidation
 	return []*command{
 		{name: "mset", arity: -3, scope: auth.Write, pairs: true, sums: func([]outcome) reply { return writeOK },
-			many:  rowOfMany{directory.KindCache: (*call).putAllInCache, directory.KindStore: (*call).putAllInStore},
+			many:  rowOfMany{directory.KindCache: (*call).putAll, directory.KindStore: (*call).putAll},
 			group: "string", about: "Stores several values, but not atomically."},
 		{name: "getrange", arity: 4, scope: auth.Read, beside: true, one: ofValues((*call).getRange),
 			group: "string", about: "Returns part of a value, loading it on a miss."},

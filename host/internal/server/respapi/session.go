@@ -36,6 +36,7 @@ type session struct {
 	batch      *batch // between MULTI and EXEC
 
 	// Until the next wait:
+	puts   *putGroup // may be nil
 	view   *View
 	limits directory.Limits
 	client *burst
@@ -70,6 +71,9 @@ func (s *session) Renew() (release func()) {
 
 // Rest forgets it, or an idle connection would keep a configuration that is gone.
 func (s *session) Rest() {
+	if s.sendPuts() {
+		s.conn.ReadMore()
+	}
 	s.view, s.client, s.now = nil, nil, call{}
 	if s.refused == begun {
 		s.refused = none
@@ -110,6 +114,7 @@ func (s *session) identify() {
 
 // Hold takes room for a long command from the namespace of its first key.
 func (s *session) Hold(words [][]byte, bytes int64) error {
+	s.sendPuts() // before a wait for memory, or an error
 	if s.full == nil {
 		if err := s.hold(words, bytes); err != nil {
 			s.full = refusal(textOf(s.conn.Life(), err))
@@ -164,6 +169,9 @@ func (s *session) Begin(words [][]byte, before int) resp.Step {
 	if before > 0 && (!cmd.beside || before+weight > mostAtOnce) {
 		return resp.Step{Later: true}
 	}
+	if cmd.plainPut == nil {
+		s.sendPuts()
+	}
 	group, ok := s.beginGroup(cmd, before)
 	if !ok {
 		return resp.Step{Later: true}
@@ -177,6 +185,10 @@ func (s *session) Begin(words [][]byte, before int) resp.Step {
 		s.held.Release() // the batch accounts for its commands
 		return resp.Step{Answer: s.enqueue(k, words, err)}
 	}
+	if err == nil && s.deferPut(k) {
+		return resp.Step{}
+	}
+	s.sendPuts()
 	if err != nil {
 		return resp.Step{Answer: k.answer(nil, err)}
 	}

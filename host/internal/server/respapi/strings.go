@@ -235,7 +235,8 @@ func (k *call) getRange() (reply, error) {
 // valueAt is the value that MSET has for its i-th key.
 func (k *call) valueAt(i int) []byte { return k.args[2*i+1] }
 
-func (k *call) putAllInCache(p part) []outcome {
+// putAll is MSET.
+func (k *call) putAll(p part) []outcome {
 	puts := make([]cache.Put, len(p.keys))
 	ctx := k.writing()
 	for i, key := range p.keys {
@@ -249,27 +250,10 @@ func (k *call) putAllInCache(p part) []outcome {
 		puts[i] = cache.Put{Key: written, Value: k.valueAt(p.at[i])}
 	}
 	all := make([]outcome, len(puts))
-	for i, err := range p.space.Cache.PutAll(ctx, puts) {
+	for i, err := range putAllIn(ctx, p.space, puts) {
 		if err != nil {
 			all[i].Err = k.fault(p.space, err)
 		}
 	}
-	return all
-}
-
-func (k *call) putAllInStore(p part) []outcome {
-	last := make(map[string]int, len(p.keys))
-	for i, key := range p.keys {
-		last[key] = i
-	}
-	all := make([]outcome, len(p.keys))
-	spread(len(p.keys), func(i int) {
-		if last[p.keys[i]] != i { // concurrent puts have no order
-			return
-		}
-		if _, err := p.space.Store.Put(k.writing(), p.keys[i], k.valueAt(p.at[i]), cache.PutOptions{}); err != nil {
-			all[i].Err = k.fault(p.space, err)
-		}
-	})
 	return all
 }

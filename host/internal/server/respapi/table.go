@@ -1,6 +1,8 @@
 package respapi
 
 import (
+	"time"
+
 	"github.com/cocache/cocache/host/auth"
 	"github.com/cocache/cocache/host/internal/namespaces/directory"
 	"github.com/cocache/cocache/host/internal/server/respapi/resp"
@@ -38,6 +40,9 @@ type command struct {
 	early bool                                   // before a token was shown
 	ends  bool                                   // a transaction
 
+	// plainPut returns the value and the TTL of a command that is a valid put without a condition. It may be nil.
+	plainPut func(*call) (value []byte, ttl time.Duration, ok bool)
+
 	pairs   bool // of many: each key is followed by a value
 	reveals bool // the reply depends on the value, so the read scope is needed too
 }
@@ -69,11 +74,11 @@ func commands() map[string]*command {
 			group: "string", about: "Returns the length of a value, loading it on a miss."},
 		{name: "mget", arity: -2, scope: auth.Read, beside: true, many: readMany, sums: allValues,
 			group: "string", about: "Reads several values."},
-		{name: "set", arity: -3, scope: auth.Write, one: row{set, no, set, no, no, set},
+		{name: "set", arity: -3, scope: auth.Write, one: row{set, no, set, no, no, set}, plainPut: (*call).plainSet,
 			group: "string", about: "Stores a value."},
-		{name: "setex", arity: 4, scope: auth.Write, one: row{(*call).setEX, no, (*call).setEX, no, no, no},
+		{name: "setex", arity: 4, scope: auth.Write, one: row{(*call).setEX, no, (*call).setEX, no, no, no}, plainPut: plainSetFor("EX"),
 			group: "string", about: "Stores a value with a TTL in seconds."},
-		{name: "psetex", arity: 4, scope: auth.Write, one: row{(*call).setPX, no, (*call).setPX, no, no, no},
+		{name: "psetex", arity: 4, scope: auth.Write, one: row{(*call).setPX, no, (*call).setPX, no, no, no}, plainPut: plainSetFor("PX"),
 			group: "string", about: "Stores a value with a TTL in milliseconds."},
 		{name: "setnx", arity: 3, scope: auth.Write, one: row{create, no, create, no, no, create},
 			group: "string", about: "Stores a value only if the key does not exist."},

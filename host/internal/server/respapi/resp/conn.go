@@ -100,6 +100,9 @@ func (c *Conn) Addr() net.Addr { return c.net.RemoteAddr() }
 // before a command than one has to arrive.
 func (c *Conn) Limit(l Limits, idle bool) { c.in.Limits, c.pressed = l, !idle }
 
+// ReadMore enlarges the buffer for commands if the last read has filled it, so that more arrive together.
+func (c *Conn) ReadMore() { c.in.wantsMore = true }
+
 // Part ends the connection after the answer to the command that is being begun.
 func (c *Conn) Part() { c.parting = true }
 

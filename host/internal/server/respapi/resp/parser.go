@@ -58,6 +58,8 @@ type Parser struct {
 	buf      []byte
 	from, to int // what has arrived and was not taken
 
+	wantsMore bool // until the next Free; see Conn.ReadMore
+
 	// Of the command that begins at from; places are counted from there.
 	at      int   // where to go on
 	missing int   // arguments that are still to come
@@ -75,6 +77,10 @@ type end struct{ from, to int }
 // Free is where to put what arrives next, to be told by Arrived. It is empty only when
 // there is a command to be taken first. What Next returned is void afterwards.
 func (p *Parser) Free() []byte {
+	if p.wantsMore && p.to == len(p.buf) && len(p.buf) < kept {
+		p.moveTo(2 * len(p.buf))
+	}
+	p.wantsMore = false
 	if p.from == p.to {
 		p.from, p.to = 0, 0
 	}
@@ -97,6 +103,11 @@ func (p *Parser) makeRoom() {
 		}
 		size *= 2
 	}
+	p.moveTo(size)
+}
+
+// moveTo moves what was not taken to the start of a buffer of the given size.
+func (p *Parser) moveTo(size int) {
 	buf := p.buf
 	if size != len(buf) {
 		buf, p.args = make([]byte, size), nil // which point into the old one

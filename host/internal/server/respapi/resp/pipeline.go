@@ -25,7 +25,8 @@ import (
 // Answer writes what a command came to.
 type Answer func(*Writer)
 
-// Step is how far a command got when it was begun. The zero Step has written its answer.
+// Step is how far a command got when it was begun. The zero Step has written its answer, or
+// its Session does so before any other, and no later than in Rest, Hold or ProtocolError.
 type Step struct {
 	Later  bool          // it waits for those before it, and is begun again then
 	Answer Answer        // to be written in its turn
@@ -40,8 +41,8 @@ type Session interface {
 	Renew() (release func())
 	// Rest is called before every wait: what Renew found is not to be held on to.
 	Rest()
-	// Begin begins a command, whose words are valid until it returns. before is the weight
-	// of those under way; only when it is 0 may the answer be written at once.
+	// Begin begins a command, whose words are valid until it returns, and their bytes until Rest.
+	// before is the weight of those under way; only when it is 0 may the answer be written at once.
 	Begin(words [][]byte, before int) Step
 	// Hold is a Parser's. What it says against a command is the connection's last answer.
 	Hold(words [][]byte, bytes int64) error
