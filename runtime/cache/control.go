@@ -47,7 +47,7 @@ func (call *loaderCall) MayStore(status int, tags []string, bytes int64) bool {
 			return false
 		}
 	}
-	return l.hasRoom == nil || l.hasRoom(bytes+l.sizeOf(l.key, l.rules.Value(nil, "", l.policy.TTL)))
+	return l.hasRoom == nil || l.hasRoom(bytes+l.sizeOf(l.key, l.rules.Value("", "", l.policy.TTL)))
 }
 
 // ContinueInBackground implements loader.Control.

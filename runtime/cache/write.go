@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"unsafe"
 
 	"github.com/cocache/cocache/runtime/codec"
 	"github.com/cocache/cocache/runtime/internal/transport"
@@ -93,7 +94,8 @@ func (c *Cache) sendPuts(ctx context.Context, all []l1.KeyFill, errs []error) {
 	}
 }
 
-// putFill checks what a caller wants stored.
+// putFill checks what a caller wants stored. The fill shares the bytes of value, so it must not outlive
+// the write. Only Redis keeps a written value (I12).
 func (c *Cache) putFill(key string, value []byte, o PutOptions) (l1.Fill, error) {
 	if err := c.checkKey(key); err != nil {
 		return l1.Fill{}, err
@@ -112,7 +114,7 @@ func (c *Cache) putFill(key string, value []byte, o PutOptions) (l1.Fill, error)
 	if err != nil {
 		return l1.Fill{}, err
 	}
-	f := c.rules.Value(value, o.ContentType, ttl)
+	f := c.rules.Value(unsafe.String(unsafe.SliceData(value), len(value)), o.ContentType, ttl)
 	f.Body.Validity.Witnesses, err = c.putWitnesses(o.Tags)
 	return f, err
 }

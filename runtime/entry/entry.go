@@ -296,12 +296,17 @@ const TailAt = versionAt
 // The script that stores it sets them. digest is empty, or the result of Digest.
 func AppendDraft(buffer []byte, s State, version uint64, writeID Token, b Body, digest string) ([]byte, error) {
 	text, err := fields(version, writeID, b, len(digest))
-	buffer = slices.Grow(buffer, HeaderSize+len(digest)+len(b.ContentType)+b.extensionSize()+len(b.stored()))
+	buffer = slices.Grow(buffer, Size(b)+len(digest))
 	buffer = append(append(buffer, magic...), byte(b.Format()), byte(s))
 	for _, part := range [...]string{unusedFields, text, digest, b.ContentType, b.extension(), b.stored()} {
 		buffer = append(buffer, part...)
 	}
 	return buffer, err
+}
+
+// Size returns the length of an entry without a digest.
+func Size(b Body) int {
+	return HeaderSize + len(b.ContentType) + b.extensionSize() + len(b.stored())
 }
 
 var unusedFields = strings.Repeat("\x00", issuedAt-tokenAt) + strings.Repeat("0", versionAt-issuedAt)

@@ -27,21 +27,24 @@ type FillOutcome struct {
 // FillAll fills keys, each under its own token, in as few round trips as the size of
 // the values allows.
 func (n *Namespace) FillAll(ctx context.Context, fills []KeyFill) []FillOutcome {
-	outcomes := make([]FillOutcome, len(fills))
+	outcomes, entries := make([]FillOutcome, len(fills)), make([]written, len(fills))
 	send := func(t transport.Batch[script.Call]) {
 		replies, errs := n.do(ctx, 0, t.Items...)
 		for j, i := range t.Indexes {
 			outcomes[i].Filled, outcomes[i].Err = filled(replies[j], errs[j])
+			entries[i].recycle(errs[j])
+			entries[i] = written{}
 		}
 	}
 	var t transport.Batch[script.Call]
 	for i, f := range fills {
-		call, err := n.fillCall(f.Key, f.Token, f.Fill, new([]byte))
+		e, err := n.encode(f.Fill, f.Token, false)
 		if err != nil {
 			outcomes[i].Err = err
 			continue
 		}
-		t.Add(call, i, len(f.Fill.Body.Payload)+len(f.Fill.Body.Validity.Witnesses), send)
+		entries[i] = e
+		t.Add(n.fillCall(f.Key, f.Token, f.Fill, e), i, len(f.Fill.Body.Payload)+len(f.Fill.Body.Validity.Witnesses), send)
 	}
 	t.Flush(send)
 	return outcomes
@@ -73,12 +76,14 @@ func (n *Namespace) putAll(ctx context.Context, puts []KeyFill, sealed bool) []e
 	for i, p := range puts {
 		later[p.Key] = i
 	}
-	ids := make([]entry.Token, len(puts))
+	ids, entries := make([]entry.Token, len(puts)), make([]written, len(puts))
 	send := func(t transport.Batch[broadcast.Write]) {
 		sent := time.Now()
 		_, failures := n.publisher.Write(ctx, t.Items...)
 		for j, err := range failures {
 			i := t.Indexes[j]
+			entries[i].recycle(err)
+			entries[i] = written{}
 			if !sealed {
 				n.remember(sent, err, failover.Write{Kind: failover.Put, Key: puts[i].Key, ID: ids[i]})
 			}
@@ -98,6 +103,7 @@ func (n *Namespace) putAll(ctx context.Context, puts []KeyFill, sealed bool) []e
 			errs[i] = err
 			continue
 		}
+		entries[i] = e
 		t.Add(n.putWrite(p.Key, p.Fill, e), i, len(e.tail), send)
 	}
 	t.Flush(send)

@@ -77,6 +77,7 @@ func (n *Namespace) swap(ctx context.Context, key string, f Fill, condition stri
 		return Swapped{}, err
 	}
 	r, err := n.writeOne(ctx, n.putIfMatchWrite(key, f, e, condition))
+	e.recycle(err)
 	if err == nil && r.Tag == script.TagUnmatched {
 		return Swapped{Digest: r.Text(0), WriteID: id}, r.Err()
 	}
@@ -147,6 +148,7 @@ func (n *Namespace) PutIfNewer(ctx context.Context, key string, f Fill, equal, s
 		return 0, err
 	}
 	r, err := n.writeVersion(ctx, f.Version, n.newPut(script.PutIfNewer, key, e, ttl(f.TTL), e.tail, flag(equal), e.state[:1], ttl(f.Keep())))
+	e.recycle(err)
 	if err == nil && r.Tag == script.TagAlike {
 		return n.alike(r, f)
 	}

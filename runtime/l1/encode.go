@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"unsafe"
 
+	"github.com/cocache/cocache/internal/bytepool"
 	"github.com/cocache/cocache/runtime/entry"
 )
 
@@ -13,6 +14,8 @@ type written struct {
 	state  string // the format and the state's letter
 	tail   string
 	digest string // of a sealed one
+
+	buffer *[]byte // has the bytes of draft
 }
 
 // compressed returns the body of f, compressed where f asks for it and it helps.
@@ -24,25 +27,28 @@ func (n *Namespace) compressed(f Fill) entry.Body {
 }
 
 // encode makes an entry of f. A sealed one has a digest.
-func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (written, error) {
-	return n.encodeIn(new([]byte), f, id, sealed)
-}
-
-// encodeIn is encode with a buffer, which must not change while the result is in use.
-func (n *Namespace) encodeIn(buffer *[]byte, f Fill, id entry.Token, sealed bool) (e written, err error) {
+func (n *Namespace) encode(f Fill, id entry.Token, sealed bool) (e written, err error) {
 	body := n.compressed(f)
 	if sealed {
 		e.digest, err = entry.Digest(f.Version, id, body)
 	}
 	if err == nil {
-		*buffer, err = entry.AppendDraft((*buffer)[:0], f.State, f.Version, id, body, e.digest)
+		e.buffer = bytepool.Get(entry.Size(body) + len(e.digest))
+		*e.buffer, err = entry.AppendDraft((*e.buffer)[:0], f.State, f.Version, id, body, e.digest)
 	}
 	if err != nil {
 		return written{}, fmt.Errorf("encode entry: %w", err)
 	}
-	e.draft = unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
+	e.draft = unsafe.String(unsafe.SliceData(*e.buffer), len(*e.buffer))
 	e.state, e.tail = e.draft[entry.StateAt-1:entry.StateAt+1], e.draft[entry.TailAt:]
 	return e, nil
+}
+
+// recycle takes the result of the command that has used e. Only e's digest is valid afterwards.
+func (e written) recycle(err error) {
+	if err == nil && e.buffer != nil { // without a reply, the command may still be waiting to be sent
+		bytepool.Put(e.buffer)
+	}
 }
 
 // decode reads an entry into e, which is zero after an error. A compressed value may have most bytes.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cocache/cocache/runtime/entry"
@@ -138,34 +137,21 @@ type Filled struct {
 // Fill stores f if the key still holds exactly the token, which becomes its write ID unless
 // the fill is a renewal.
 func (n *Namespace) Fill(ctx context.Context, key string, token entry.Token, f Fill) (Filled, error) {
-	buffer, _ := drafts.Get().(*[]byte)
-	call, err := n.fillCall(key, token, f, buffer)
+	e, err := n.encode(f, token, false)
 	if err != nil {
 		return Filled{}, err
 	}
-	reply, err := n.coalesced(ctx, call)
-	if err == nil && cap(*buffer) <= maxPooledDraft { // without a reply, the command may still be waiting to be sent
-		drafts.Put(buffer)
-	}
+	reply, err := n.coalesced(ctx, n.fillCall(key, token, f, e))
+	e.recycle(err)
 	return filled(reply, err)
 }
 
-// drafts are the buffers of fills that Redis has answered.
-var drafts = sync.Pool{New: func() any { return new([]byte) }}
-
-const maxPooledDraft = 64 << 10
-
-// fillCall encodes the entry in buffer, which must not change while the call is in use.
-func (n *Namespace) fillCall(key string, token entry.Token, f Fill, buffer *[]byte) (script.Call, error) {
-	e, err := n.encodeIn(buffer, f, token, false)
-	if err != nil {
-		return script.Call{}, err
-	}
+func (n *Namespace) fillCall(key string, token entry.Token, f Fill, e written) script.Call {
 	renews := flag(f.Renews)
 	if f.Renews && f.KeepsID {
 		renews = "2"
 	}
-	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), e.draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)).WithDraft(e.draft), nil
+	return script.Fill.Call(n.keys(key), string(token[:]), renews, ttl(f.TTL), e.draft, flag(f.Versions), ttl(f.Keep()), flag(f.Dated)).WithDraft(e.draft)
 }
 
 func filled(r script.Reply, err error) (Filled, error) {

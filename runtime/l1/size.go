@@ -10,11 +10,11 @@ import (
 // SizeOf returns the bytes that f would count toward a storage quota. A sealed entry has a digest.
 // Tags that have no ID yet count as new keys, although they may exist.
 func (n *Namespace) SizeOf(key string, f Fill, sealed bool) int64 {
-	e, err := n.encode(f, entry.Token{}, sealed)
-	if err != nil {
-		return 0 // the write fails with the same error
+	bytes := entry.Size(n.compressed(f))
+	if sealed {
+		bytes += entry.DigestSize
 	}
-	size := transport.KeySize(n.prefix+key, int64(len(e.draft)))
+	size := transport.KeySize(n.prefix+key, int64(bytes))
 	for _, w := range f.Body.Validity.Witnesses.List() {
 		if w.Tag && w.ID == "" { // the ID will be stored in the entry and in the tag's key
 			size += transport.KeySize(n.client.tagKey(w.Namespace, w.Name), 2*int64(len(entry.Token{})))

@@ -47,6 +47,7 @@ func (n *Namespace) Swap(ctx context.Context, key string, s Swap, sealed bool) (
 	}
 	r, err := n.writeOne(ctx, n.newPut(script.Swap, key, e, string(s.Expected), ttl(s.TTL), strconv.FormatInt(s.ExpiresAt, 10), e.state, e.tail,
 		milliseconds(s.Grace), writer(sealed)))
+	e.recycle(err)
 	if err != nil || r.Tag == script.TagDone {
 		if s.Value != nil || s.ExpiresAt != 0 && s.ExpiresAt <= r.Now { // a new expiry alone invalidates nothing
 			n.remember(sent, err, write)

@@ -105,8 +105,8 @@ func isErrorResponse(b entry.Body) bool {
 }
 
 // Value returns the fill for a value that has been validated.
-func (r *Rules) Value(value []byte, contentType string, ttl time.Duration) l1.Fill {
-	f := r.fillOf(string(value), contentType, ttl)
+func (r *Rules) Value(value, contentType string, ttl time.Duration) l1.Fill {
+	f := r.fillOf(value, contentType, ttl)
 	f.Dated = r.FitsRefreshWindow(ttl)
 	return f
 }

@@ -11,6 +11,8 @@ package resp
 import (
 	"bytes"
 	"fmt"
+
+	"github.com/cocache/cocache/internal/bytepool"
 )
 
 // Limits bound one command.
@@ -108,12 +110,12 @@ func (p *Parser) makeRoom() {
 
 // moveTo moves what was not taken to the start of a buffer of the given size.
 func (p *Parser) moveTo(size int) {
-	buf := p.buf
-	if size != len(buf) {
-		buf, p.args = make([]byte, size), nil // which point into the old one
+	old := p.buf
+	if size != len(old) {
+		p.buf, p.args = *bytepool.Get(size), nil // which point into the old one
+		defer bytepool.Put(new(old))
 	}
-	p.to = copy(buf, p.buf[p.from:p.to])
-	p.buf, p.from = buf, 0
+	p.from, p.to = 0, copy(p.buf, old[p.from:p.to])
 }
 
 // Arrived says how much of Free was filled.

@@ -119,10 +119,14 @@ func TestNothingIsTakenForAPromise(t *testing.T) {
 // grows is how much more memory is in use after do.
 func grows(do func()) int64 {
 	var before, after runtime.MemStats
-	runtime.GC()
+	collect := func() {
+		runtime.GC()
+		runtime.GC() // the second empties the pools, which belong to no connection
+	}
+	collect()
 	runtime.ReadMemStats(&before)
 	do()
-	runtime.GC()
+	collect()
 	runtime.ReadMemStats(&after)
 	return int64(after.HeapAlloc) - int64(before.HeapAlloc)
 }
