@@ -86,6 +86,11 @@ var incidentsOfMisses = map[string]incident{
 		during: scene{everySecond: sendingAll("DELETE /v1/namespaces/shop/tags/all")}, code: "tag-invalidations", says: []string{`"all"`}},
 	"evictions": {before: scene{settings: "ttl: 30s, local: { enabled: false }"}, during: scene{origin: answering(200, strings.Repeat("x", 200<<10))},
 		cause: cause.Evicted, code: "evictions"},
+	"small quota": {before: smallQuota, during: scene{request: readingEach(10)}, cause: cause.Evicted, code: "quota-too-small",
+		says: []string{"storage.max-bytes = 128KiB is too small", "KiB in the last minute", "no-store"}, never: "maxmemory",
+		advised: &scene{settings: "ttl: 1h, storage: { max-bytes: 800KiB }"}},
+	"quota that evicts what nobody reads": {before: smallQuota, during: scene{request: strings.Repeat("GET /item/{key}|", 11) + "GET /once/{n}",
+		origin: answeringOnce, everySecond: expectEvictions}},
 	"Vary": {before: proxyScene.with(scene{request: "GET /item/{key}\nUser-Agent: browser {n}"}), cause: cause.Variant, code: "variants",
 		during: scene{origin: answering(200, "1", lifetime, "Vary: Accept, User-Agent")}, says: []string{"header User-Agent"}},
 	"three languages": {before: staticSite, during: scene{request: browsing("Accept-Language", "en-US", "de", "fr")},
@@ -106,6 +111,27 @@ var incidentsOfMisses = map[string]incident{
 	"stale values at once":          {during: scene{settings: "ttl: 1s, stale-while-revalidate: 1m"}, cause: cause.Stale},
 	"deployment that starts slowly": {before: scene{settings: "ttl: 30s", loader: scriptLoader(`return 1`)}, during: scene{everySecond: startSlowly}},
 	"harmless deployment":           {during: scene{once: deploying(`export const load = () => 2`)}},
+}
+
+var smallQuota = proxyScene.with(scene{settings: "ttl: 1h, storage: { max-bytes: 128KiB }, local: { enabled: false }",
+	origin: answering(200, strings.Repeat("x", 2<<10), "Cache-Control: max-age=3600")})
+
+// readingEach reads ten keys in each of some directories.
+func readingEach(directories int) string {
+	var requests []string
+	for n := range directories {
+		requests = append(requests, fmt.Sprintf("GET /%d/{key}", n))
+	}
+	return strings.Join(requests, "|")
+}
+
+var answeringOnce = answering(200, strings.Repeat("x", 12<<10), "Cache-Control: max-age=3600")
+
+// expectEvictions checks, shortly before the diagnosis, that the cache has evicted.
+func expectEvictions(s *stage) {
+	if s.sent == 4*(100+95) && s.host.operator.Figures("shop").Storage.EvictedBytes == 0 {
+		s.Error("the cache has evicted nothing")
+	}
 }
 
 var staticSite = proxyScene.with(scene{settings: "ttl: 1m", origin: staticFiles()})

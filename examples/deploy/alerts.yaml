@@ -255,7 +255,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.cocache_namespace }} uses {{ $value | humanizePercentage }} of its storage quota"
-          description: Raise storage.max-bytes, shorten the TTL, or delete keys. This rule covers only namespaces that have their own series.
+          description: A store is about to refuse writes. A cache stays that full only with what it cannot evict, such as tombstones. Raise storage.max-bytes, or delete keys. This rule covers only namespaces that have their own series.
 
       - alert: CocacheQuotaFull
         expr: sum by (job, cocache_namespace) (rate(cocache_storage_refused_total[5m])) > 0
@@ -263,7 +263,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The storage quota of {{ $labels.cocache_namespace }} refuses new data"
-          description: A store rejects writes, and a cache sends more reads to its origin. Raise storage.max-bytes, or delete keys.
+          description: A store is full, or a cache cannot evict enough and sends more reads to its origin. Raise storage.max-bytes, or delete keys.
 
       - alert: CocacheReplicationDown
         expr: cocache_replication_up == 0

@@ -40,6 +40,9 @@ func (m memoryReport) rows(status health.Status) (rows []string) {
 			fmt.Sprintf("memory tier: %s on %s, %.1f evictions per second",
 				usedOf(l.UsedBytes, l.MaxBytes), instanceCount(l.Instances), l.EvictionsPerSecond))
 	}
+	if m.EvictedBytes > 0 {
+		rows = append(rows, "full caches: "+topSize(new(int64(m.EvictedBytes)))+" evicted from Redis in the last minute")
+	}
 	if missing > 0 {
 		rows = append(rows, "warning: the totals lack the figures of "+instanceCount(missing))
 	}

@@ -93,10 +93,10 @@ type tenantUsage struct {
 }
 
 func usageLine(name string, u usage.Usage) string {
-	return fmt.Sprintf("%s\t%d\t%d\t%d\t%.3f\t%d\t%d\t%d", name, u.Reads, u.Writes, u.Loads, u.CPUSeconds, u.EgressBytes, u.StorageBytes, u.ServedBytes)
+	return fmt.Sprintf("%s\t%d\t%d\t%d\t%.3f\t%d\t%d\t%d\t%d", name, u.Reads, u.Writes, u.Loads, u.CPUSeconds, u.EgressBytes, u.StorageBytes, u.ServedBytes, u.EvictedBytes)
 }
 
-const usageColumns = "\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES\tSERVED BYTES"
+const usageColumns = "\tREADS\tWRITES\tLOADS\tCPU SECONDS\tEGRESS BYTES\tSTORED BYTES\tSERVED BYTES\tEVICTED BYTES"
 
 // regionUsageRows returns the table of regions. The error names those that the total lacks.
 func regionUsageRows(r tenantapi.UsageHistory) (rows []string, err error) {

@@ -20,6 +20,8 @@ type Counts struct {
 	Limited uint64 `json:"limited,omitempty"`
 	// Evictions counts the entries that were evicted from memory.
 	Evictions uint64 `json:"evictions,omitempty"`
+	// EvictedBytes are those that caches have evicted from Redis to make room.
+	EvictedBytes uint64 `json:"evictedBytes,omitempty"`
 
 	Passes    uint64    `json:"passes,omitempty"` // requests through a route that were not cached
 	Responses Responses `json:"responses,omitzero"`
@@ -94,6 +96,7 @@ func CountsOf(f Figures) Counts {
 	c.Writes -= min(c.Writes, f.Retries) // a retry is counted just before its outcome
 	if f.Storage != nil {
 		c.Limited += f.Storage.Refused
+		c.EvictedBytes = f.Storage.EvictedBytes
 	}
 	return c
 }
@@ -141,8 +144,8 @@ func (c Counts) Since(earlier Counts) Counts {
 	return c
 }
 
-func (c *Counts) fields() [18]*uint64 {
+func (c *Counts) fields() [19]*uint64 {
 	return [...]*uint64{&c.Reads, &c.MemoryHits, &c.RedisHits, &c.StaleReads, &c.FailedReads, &c.DegradedReads,
-		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited, &c.Evictions, &c.Passes,
+		&c.Loads, &c.FailedLoads, &c.Writes, &c.FailedWrites, &c.Limited, &c.Evictions, &c.EvictedBytes, &c.Passes,
 		&c.Responses.Informational, &c.Responses.Successful, &c.Responses.Redirections, &c.Responses.ClientErrors, &c.Responses.ServerErrors}
 }

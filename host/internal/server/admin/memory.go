@@ -14,6 +14,8 @@ type MemoryReport struct {
 	Redis   *capacity.Memory         `json:"redis,omitempty"`
 	Local   *fleetstats.MemoryTier   `json:"local,omitempty"`
 	Tenants []capacity.TenantStorage `json:"tenants,omitempty"`
+	// EvictedBytes are those that the caches in the fleet's view have evicted from Redis in the last minute.
+	EvictedBytes uint64 `json:"evictedBytes,omitempty"`
 
 	// Namespaces has the stored bytes of those in the fleet's view that have been measured.
 	Namespaces map[string]int64 `json:"namespaces"`
@@ -58,5 +60,6 @@ func (c *call) showMemory() *problem.Problem {
 			answer.Redis = &memory
 		}
 	}
+	answer.EvictedBytes = view.Total.EvictedBytes
 	return c.answer(answer)
 }

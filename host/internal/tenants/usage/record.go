@@ -29,8 +29,9 @@ const (
 	sentBytes
 	receivedBytes
 	adminRequests
-	hits        // a stored record may end before this count
-	servedBytes // or before this one
+	hits         // a stored record may end before this count
+	servedBytes  // or before this one
+	evictedBytes // or before this one
 	countsPerNamespace
 )
 
@@ -47,6 +48,7 @@ func countsOf(f figures.Figures) (c counts) {
 	t := figures.CountsOf(f)
 	c[reads], c[writes], c[loads] = t.Reads, t.Writes, t.Loads
 	c[hits] = t.MemoryHits + t.RedisHits
+	c[evictedBytes] = t.EvictedBytes
 	if l := f.Loader; l != nil {
 		c[cpuMicroseconds], c[sentBytes], c[receivedBytes] = uint64(l.CPUTime/time.Microsecond), l.SentBytes, l.ReceivedBytes
 	}

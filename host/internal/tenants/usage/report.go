@@ -28,6 +28,8 @@ type Usage struct {
 	StorageBytes        int64  `json:"storageBytes"`
 	// ServedBytes are the values and bodies that clients got.
 	ServedBytes uint64 `json:"servedBytes"`
+	// EvictedBytes are those that caches have evicted from Redis to make room.
+	EvictedBytes uint64 `json:"evictedBytes,omitempty"`
 }
 
 // Report is a tenant's usage on all instances.
@@ -84,6 +86,7 @@ func (u *Usage) Add(other Usage) {
 	u.EgressReceivedBytes += other.EgressReceivedBytes
 	u.StorageBytes += other.StorageBytes
 	u.ServedBytes += other.ServedBytes
+	u.EvictedBytes += other.EvictedBytes
 }
 
 // report returns the counts of a record, without storage.
@@ -116,5 +119,5 @@ func (l *Ledger) read(ctx context.Context, key string) (record, error) {
 func (c counts) usage(storageBytes int64) Usage {
 	return Usage{Reads: c[reads], Hits: c[hits], Writes: c[writes], Loads: c[loads], CPUSeconds: float64(c[cpuMicroseconds]) / 1e6,
 		EgressBytes: c[sentBytes] + c[receivedBytes], EgressSentBytes: c[sentBytes], EgressReceivedBytes: c[receivedBytes], StorageBytes: storageBytes,
-		ServedBytes: c[servedBytes]}
+		ServedBytes: c[servedBytes], EvictedBytes: c[evictedBytes]}
 }

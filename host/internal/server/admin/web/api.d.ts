@@ -2,7 +2,7 @@
 
 declare namespace Api {
   type Counter = "reads" | "memoryHits" | "redisHits" | "staleReads" | "failedReads" | "degradedReads" | "loads" | "failedLoads"
-    | "writes" | "failedWrites" | "limited" | "evictions" | "passes" | "pendingInvalidations" | "openCircuits" | "requests" | "failedRequests"
+    | "writes" | "failedWrites" | "limited" | "evictions" | "evictedBytes" | "passes" | "pendingInvalidations" | "openCircuits" | "requests" | "failedRequests"
   interface Percentiles { p50: number, p90: number, p99: number }
   interface Traffic extends Partial<Record<Counter, number>> {
     readsPerSecond: number, loadsPerSecond: number, writesPerSecond: number, requestsPerSecond?: number
@@ -67,6 +67,7 @@ declare namespace Api {
   interface RedisMemory extends MemoryUse { maxUnknown?: boolean, policy?: string, primaries: number, evictions?: { keys: number, seconds: number } }
   interface Memory {
     redis?: RedisMemory, local?: MemoryUse & { evictionsPerSecond: number, instances: number, missing?: number }
+    evictedBytes?: number
     tenants?: { name: string, storedBytes: number, quotaBytes?: number }[]
     namespaces: Record<string, number>, measuredAt?: string, measuring?: boolean
   }
@@ -101,7 +102,7 @@ declare namespace Api {
 
   interface Route { host?: string, path?: string, namespace: string, key?: string }
   interface RouteList { routes: Route[], omittedTenants?: number }
-  interface Usage { reads: number, hits: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, servedBytes: number, storageBytes?: number }
+  interface Usage { reads: number, hits: number, writes: number, loads: number, cpuSeconds: number, egressBytes: number, servedBytes: number, storageBytes?: number, evictedBytes?: number }
   interface UsageReport extends Usage { since?: string, storageMeasured?: string, namespaces: Record<string, Usage> }
   interface TenantSummary { name: string, plan: string, namespaces: string[], hosts?: string[], suspended?: string, deleting?: boolean, errors?: Fault[], overlaps?: string[], usage?: Usage, storedBytes?: number }
   interface TenantPage { tenants: TenantSummary[], total: number, next?: string }

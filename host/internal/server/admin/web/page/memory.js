@@ -27,10 +27,11 @@ function redisEvictions({ evictions }) {
 
 /** @param {Context} context */
 export function memoryCard({ status }) {
-  const { redis, local } = memory() ?? {}
+  const { redis, local, evictedBytes } = memory() ?? {}
   return local && card({ id: "memory", title: "Memory" }, facts([
     ["Redis", redis ? [redisUse(redis), redis.policy && muted(` · ${redis.policy}`)] : `unknown${status.redis?.embedded ? " (embedded store)" : ""}`],
     ["Evicted from Redis", redis ? redisEvictions(redis) : "unknown"],
+    ["Evicted by full caches", evictedBytes ? `${bytes(evictedBytes)} in the last minute` : "none recently"],
     ["Memory tier", [usedOf(local), muted(` on ${local.missing ? `${local.instances} of ` : ""}${plural(local.instances + (local.missing ?? 0), "instance")}`)]],
     ["Evicted from memory", `${rate(local.evictionsPerSecond)} per second`],
   ]))

@@ -47,7 +47,7 @@ export function namespaceView({ fleet }, name) {
     h("div", { id: "details", class: "columns" },
       h("div", { class: "stack" }, String(loader?.deployable) === "true" && historyCard(name, may(fleet, "deploy")), notCachedCard(state), state.loader && logsCard(name),
         isCache && invalidationsCard(name), !isJoin && sharesCard(totals, fleet.instance)),
-      h("div", { class: "stack" }, !isJoin && lookupCard(name, mayInvalidate), isCache && keysCard(name), storageCard(state.figures?.storage), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
+      h("div", { class: "stack" }, !isJoin && lookupCard(name, mayInvalidate), isCache && keysCard(name), storageCard(state.figures?.storage, totals.traffic), responsesCard(state), state.loader?.engine && loaderCard(name, state.loader.engine),
         h("details", { id: "settings", class: "card" }, h("summary", {}, "Effective configuration"), facts(flatten(state.policy))))),
   ]
 }
@@ -94,13 +94,17 @@ const sharesCard = ({ instances = [] }, connected) => instances.some(({ traffic 
     { title: "In memory", class: "number tertiary", cell: (share) => bytes(share.memoryBytes) },
   ], instances))
 
-/** @param {Api.Storage} [storage] */
-function storageCard(storage) {
+/**
+ * @param {Api.Storage | undefined} storage
+ * @param {Api.Traffic} traffic
+ */
+function storageCard(storage, { evictedBytes }) {
   if (!storage) return undefined
   const { usedBytes, maxBytes, measured } = storage
   return card({ id: "storage", title: "Storage quota" }, measured
     ? note(h("meter", { "aria-label": "Used", value: usedBytes / maxBytes, high: 0.9, optimum: 0 }),
-      `${bytes(usedBytes)} of ${bytes(maxBytes)} (${usedBytes > maxBytes ? "over the limit" : percent(usedBytes / maxBytes)})`)
+      `${bytes(usedBytes)} of ${bytes(maxBytes)} (${usedBytes > maxBytes ? "over the limit" : percent(usedBytes / maxBytes)})` +
+      (evictedBytes ? `, ${bytes(evictedBytes)} evicted in the last minute` : ""))
     : note(`Not measured yet. The limit is ${bytes(maxBytes)}.`))
 }
 

@@ -116,6 +116,7 @@ export function tenantView({ fleet }, name) {
     namespaces.length > 0 && card({ id: "tenant-namespaces", title: "Namespaces" }, table("Namespaces", [
       { title: "Namespace", cell: (n) => namespaceLink(prefix + n.local, n.local) }, columns.reads, ...usageColumns,
       { title: "Storage", class: "number secondary", cell: ({ usage }) => bytes(usage?.storageBytes) },
+      { title: "Evicted", class: "number tertiary", hint: "Bytes that the cache has evicted from Redis to make room", cell: ({ usage }) => bytes(usage && (usage.evictedBytes ?? 0)) },
     ], namespaces)),
     routes.length > 0 && card({ id: "routes", title: "Routes" }, routesTable(routes, fleet, prefix)),
     h("div", { id: "details", class: "columns" },
