@@ -11,7 +11,7 @@ type Storage struct{ MaxBytes int64 }
 // value is a mapping or off, so that a namespace can override the defaults.
 func (s *Storage) value() field.Value {
 	v := field.Nested(field.Section{
-		{Name: "max-bytes", Doc: "beyond this size, caches serve without storing and stores refuse to grow", Example: "1GiB",
+		{Name: "max-bytes", Doc: "caches evict to stay below this size, and stores refuse to grow beyond it", Example: "1GiB",
 			Value: field.Unless(&s.MaxBytes, field.Bytes(&s.MaxBytes))},
 	}).Then(func(r *field.Reader, n *document.Node) {
 		if n.Get("max-bytes") == nil {

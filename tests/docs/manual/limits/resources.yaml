@@ -90,7 +90,7 @@ limits:
   - name: Storage in Redis
     field: namespaces.*.storage.max-bytes
     scope: namespace
-    beyond: 507 `storage-quota-exceeded`. Loaded values are served, but not stored.
+    beyond: A cache [evicts](storage-quotas.md#eviction). A store answers 507 `storage-quota-exceeded`.
   - name: Room for tombstones beyond a quota of up to 64 KiB
     constant: host/internal/tenants/quota.minTombstoneRoom
     unit: bytes

@@ -51,7 +51,7 @@ limits:
     source: host/config/plan/maximums.go
     text: "builtInDefaults = builtIn(`storage: { max-bytes: 256MiB }`)"
     scope: namespace
-    beyond: 507 `storage-quota-exceeded`. The plan's `defaults` can set another quota.
+    beyond: A cache evicts, and a store answers 507. The plan's `defaults` can set another quota.
   - name: A tenant's `storage.max-bytes`, unless its plan sets a maximum or a higher default
     value: 256MiB
     source: host/config/plan/maximums.go
