@@ -33,15 +33,13 @@ import (
 )
 
 var (
-	results = flag.String("results", "", "run the benchmark and write the report to this file")
-	binary  = flag.String("binary", "", "measure this cocache-run instead of building one")
+	results   = flag.String("results", "", "run the benchmark and write the report to this file")
+	binary    = flag.String("binary", "", "measure this cocache-run instead of building one")
+	otherKeys = flag.Int("other-keys", 1_000_000, "keys of other tenants in the second Redis; a multiple of 10,000")
 )
 
-const (
-	otherKeys = 1_000_000
-	// samplePeriod shares no factor with the 10 s for which nginx's cache manager sleeps.
-	samplePeriod = 3 * time.Second
-)
+// samplePeriod shares no factor with the 10 s for which nginx's cache manager sleeps.
+const samplePeriod = 3 * time.Second
 
 // side is one cache with its own origin.
 type side struct {
@@ -50,6 +48,7 @@ type side struct {
 	originBytes atomic.Int64
 	servers     []*harness.Server // which take turns
 	space       func() (int64, error)
+	redis       *redistest.Server // nil for nginx
 
 	// These cover the measured time.
 	requests, bytes, unstored int64
@@ -95,6 +94,7 @@ func (s *side) startCocache(t *testing.T, otherKeys int) {
 	const batch = 10_000
 	const populate = `for i = 1, ARGV[2] do redis.call('SET', 'cocache:{}tenant' .. ARGV[1] .. '/site:/files/' .. i, 'value') end return 1`
 	redis := redistest.Start(t)
+	s.redis = redis
 	for tenant := range otherKeys / batch {
 		redis.Do(t, "EVAL", populate, "0", strconv.Itoa(tenant), strconv.Itoa(batch))
 	}
@@ -113,6 +113,17 @@ func (s *side) startCocache(t *testing.T, otherKeys int) {
 	}
 	before, err := s.space()
 	harness.Check(t, err)
+}
+
+var scanCalls = regexp.MustCompile(`cmdstat_scan:calls=(\d+)`)
+
+// scans estimates how often the instances have walked through all keys, of which each SCAN examines about 1,000.
+func (s *side) scans(t *testing.T) float64 {
+	calls, err := strconv.ParseFloat(scanCalls.FindStringSubmatch(s.redis.Do(t, "INFO", "commandstats"))[1], 64)
+	harness.Check(t, err)
+	keys, err := strconv.ParseFloat(strings.Trim(s.redis.Do(t, "DBSIZE"), ":\r\n"), 64)
+	harness.Check(t, err)
+	return 1000 * calls / keys
 }
 
 // replay sends one request at a time, so that no miss waits for another. After a delay, it catches up.
@@ -184,10 +195,10 @@ func TestFullCache(t *testing.T) {
 	}
 	tr := newTrace()
 	nginx, alone := newSide(t, "nginx", tr), newSide(t, "cocache", tr)
-	crowded := newSide(t, "cocache, beside 1,000,000 other keys", tr)
+	crowded := newSide(t, fmt.Sprintf("cocache, beside %d other keys", *otherKeys), tr)
 	nginx.startNginx(t)
 	alone.startCocache(t, 0)
-	crowded.startCocache(t, otherKeys)
+	crowded.startCocache(t, *otherKeys)
 
 	var replays sync.WaitGroup
 	for _, s := range []*side{nginx, alone, crowded} {
@@ -208,7 +219,7 @@ func TestFullCache(t *testing.T) {
 	}
 	page := fmt.Sprintf(report, "`go test -C tests/bench ./fullcache -v -results RESULTS.md`", runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
 		nginx.row()+alone.row()+crowded.row(), quota>>20, tr.files, workingSet>>20, zipfExponent, 100*shiftShare, shiftPeriod.Seconds(),
-		perSecond, warmUp.Seconds(), measured.Seconds(), samplePeriod.Seconds())
+		perSecond, warmUp.Seconds(), measured.Seconds(), samplePeriod.Seconds(), (warmUp+measured).Seconds()/crowded.scans(t))
 	t.Logf("\n%s\n%s", page, &targets)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
@@ -227,5 +238,5 @@ const report = `# A full cache
 - Popularity follows Zipf's law with the exponent %v, whatever the size. New files replace %v %% of the working set every %v s.
 - All caches get the same seeded trace at the same time, at %d requests per second. After %v s to fill them, the next %v s count. A hit is a request that does not reach the origin.
 - Space is what the cache really takes, sampled every %v s: the disk blocks of nginx's files, or the growth of Redis's ` + "`used_memory`" + `. nginx removes files only after it has exceeded its limit. Redis's allocator rounds sizes up, which the quota does not count.
-- The other keys belong to 100 namespaces that are not open. They lengthen each scan that measures the quota and evicts.
+- The other keys belong to namespaces that are not open. A cache evicts once per scan of all keys, and there was one about every %.0f s beside them. Scans pause in proportion to their duration, so a busy machine lengthens that.
 `
