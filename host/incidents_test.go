@@ -90,7 +90,7 @@ var incidentsOfMisses = map[string]incident{
 		says: []string{"storage.max-bytes = 128KiB is too small", "KiB in the last minute", "no-store"}, never: "maxmemory",
 		advised: &scene{settings: "ttl: 1h, storage: { max-bytes: 800KiB }"}},
 	"quota that evicts what nobody reads": {before: smallQuota, during: scene{request: strings.Repeat("GET /item/{key}|", 11) + "GET /once/{n}",
-		origin: answeringOnce, everySecond: expectEvictions}},
+		origin: largeFiles, everySecond: expectEvictions}},
 	"Vary": {before: proxyScene.with(scene{request: "GET /item/{key}\nUser-Agent: browser {n}"}), cause: cause.Variant, code: "variants",
 		during: scene{origin: answering(200, "1", lifetime, "Vary: Accept, User-Agent")}, says: []string{"header User-Agent"}},
 	"three languages": {before: staticSite, during: scene{request: browsing("Accept-Language", "en-US", "de", "fr")},
@@ -125,7 +125,14 @@ func readingEach(directories int) string {
 	return strings.Join(requests, "|")
 }
 
-var answeringOnce = answering(200, strings.Repeat("x", 12<<10), "Cache-Control: max-age=3600")
+// largeFiles has them below /once/. Its other responses are small.
+func largeFiles(w http.ResponseWriter, r *http.Request) {
+	body := "1"
+	if strings.HasPrefix(r.URL.Path, "/once/") {
+		body = strings.Repeat("x", 12<<10)
+	}
+	answering(200, body, "Cache-Control: max-age=3600")(w, r)
+}
 
 // expectEvictions checks, shortly before the diagnosis, that the cache has evicted.
 func expectEvictions(s *stage) {
@@ -164,8 +171,8 @@ var incidentsOfStoring = map[string]incident{
 			everySecond: fixing(`export const load = (key, ctx) => ctx.value(1, { noStore: true })`)},
 		advised: &scene{once: rollBack}},
 	"no-store in Wasm": {before: wasmScene, during: scene{request: "GET " + keysPath + "no-store"}, cause: cause.NoStore, code: "not-stored"},
-	"quota": {before: scene{settings: "ttl: 30s, storage: { max-bytes: 64KiB }"}, during: scene{origin: answering(200, strings.Repeat("x", 30<<10))},
-		cause: cause.Setting, code: "not-stored", says: []string{"storage.max-bytes = 64KiB", "loaded value: 30 KiB, against"},
+	"quota": {before: scene{settings: "ttl: 30s, storage: { max-bytes: 24KiB }"}, during: scene{origin: answering(200, strings.Repeat("x", 30<<10))},
+		cause: cause.Setting, code: "not-stored", says: []string{"storage.max-bytes = 24KiB", "one value is too large", "loaded value: 30 KiB, against"},
 		advised: &scene{settings: "ttl: 30s, storage: { max-bytes: 900KiB }"}},
 	"tag that is too long": {cause: cause.Unstorable, code: "not-stored", during: scene{origin: answering(200, strings.Repeat("x", 300))},
 		before: scene{loader: scriptLoader(fetchOrigin + `return ctx.value(1, { tags: [text] })`), settings: "ttl: 30s, tags: true"}},

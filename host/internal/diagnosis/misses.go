@@ -75,7 +75,7 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 		e.describeInvalidations(f)
 		return "miss invalidated keys", minCost
 	case cause.Evicted:
-		if e.EvictsAtQuota {
+		if e.Circumstances.EvictsAtQuota {
 			e.describeSmallQuota(f)
 			return "miss keys that the cache has evicted, because " + e.setting(storageQuota) + " is too small for its traffic", minCost
 		}

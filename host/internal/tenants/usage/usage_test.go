@@ -77,8 +77,9 @@ func TestReportAddsUpInstancesAndNamespaces(t *testing.T) {
 		counted := figures.Figures{
 			Reads:  map[string]map[string]uint64{"l2": {"value": 3}, "loader": {"value": 1, "absent": 1}},
 			Writes: map[string]map[string]uint64{"put": {"applied": 4}, "invalidate": {"applied": 3}}, Retries: 3,
-			Loads:  figures.Loads{Outcomes: map[string]uint64{"value": 1, "absent": 1, "rejected": 9}},
-			Loader: &figures.Loader{CPUTime: 1500 * time.Millisecond, SentBytes: 1 << 50, ReceivedBytes: 7},
+			Loads:   figures.Loads{Outcomes: map[string]uint64{"value": 1, "absent": 1, "rejected": 9}},
+			Loader:  &figures.Loader{CPUTime: 1500 * time.Millisecond, SentBytes: 1 << 50, ReceivedBytes: 7},
+			Storage: &figures.Storage{EvictedBytes: 11},
 		}
 		for _, name := range []string{"shop~id~users", "shop~id~users", "shop~id~dropped", "shop~earlier~users"} {
 			l := f.start()
@@ -86,7 +87,7 @@ func TestReportAddsUpInstancesAndNamespaces(t *testing.T) {
 			l.Close()
 		}
 		times := func(n uint64, storage int64) Usage {
-			return Usage{5 * n, 3 * n, 4 * n, 2 * n, 1.5 * float64(n), n<<50 + 7*n, n << 50, 7 * n, storage, 0}
+			return Usage{5 * n, 3 * n, 4 * n, 2 * n, 1.5 * float64(n), n<<50 + 7*n, n << 50, 7 * n, storage, 0, 11 * n}
 		}
 		now := time.Now().UTC()
 		want := Report{Tenant: "shop", Since: now, Updated: now, Usage: times(3, 27), StorageMeasured: now,

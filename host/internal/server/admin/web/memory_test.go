@@ -29,12 +29,13 @@ func TestMemory(t *testing.T) {
 
 	s.change(func() {
 		s.view.ReportsRefused = true
-		s.memory = json.RawMessage(`{` + local + `, "namespaces": {"shop/items": 92274688, "bank/users": 1024},
+		s.memory = json.RawMessage(`{` + local + `, "evictedBytes": 3145728, "namespaces": {"shop/items": 92274688, "bank/users": 1024},
 			"redis": {"usedBytes": 99614720, "maxBytes": 104857600, "policy": "volatile-lru", "primaries": 3, "evictions": {"keys": 1200, "seconds": 60}},
 			"tenants": [{"name": "shop", "storedBytes": 92274688, "quotaBytes": 268435456}, {"name": "bank", "storedBytes": 1024}]}`)
 	})
 	p.shows("#problems", "It uses 95.0 MiB of 100 MiB (95.0%) on the fullest of 3 primaries, and has evicted 1,200 keys in the last 1 min",
 		"The largest tenant is shop, with 88.0 MiB")
+	p.shows("#memory", "Evicted by full caches 3.00 MiB in the last minute")
 	p.shows("#largest-tenants", "shop 88.0 MiB 256 MiB bank 1.00 KiB –")
 	p.shows("#warnings", "may lack other instances")
 	p.isReadable()
