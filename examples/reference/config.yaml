@@ -487,7 +487,7 @@ namespaces:                                  # namespaces by name; required unle
     ## soft limit on what the namespace keeps in Redis, for all instances together; or off
     storage: off
     # storage:
-      # max-bytes: 1GiB                      # beyond this size, caches serve without storing and stores refuse to grow
+      # max-bytes: 1GiB                      # caches evict to stay below this size, and stores refuse to grow beyond it
     rate-limit: off                          # limit on the keys that clients request, per instance; or off
     # rate-limit:
       # per-second: 2000                     # sustained rate in keys per second
