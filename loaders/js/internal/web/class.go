@@ -23,6 +23,8 @@ const (
 	headersIteratorClass
 	requestClass
 	responseClass
+	textEncoderClass
+	textDecoderClass
 	classCount
 )
 
@@ -31,6 +33,7 @@ func classes() [classCount]*class {
 		urlClass: newURLClass(), searchParamsClass: newSearchParamsClass(), searchParamsIteratorClass: newIteratorClass("URLSearchParams Iterator"),
 		headersClass: newHeadersClass(), headersIteratorClass: newIteratorClass("Headers Iterator"),
 		requestClass: newRequestClass(), responseClass: newResponseClass(),
+		textEncoderClass: newTextEncoderClass(), textDecoderClass: newTextDecoderClass(),
 	}
 }
 
@@ -66,6 +69,7 @@ func method[S any](name string, length int, f func(r *Realm, state S, args argum
 	}}
 }
 
+// static is a method that ignores its receiver.
 func static(name string, length int, f func(r *Realm, args arguments) any) member {
 	return member{name: name, length: length, call: func(r *Realm, _ goja.Value, args arguments) any { return f(r, args) }}
 }
@@ -83,8 +87,15 @@ func accessor[S any](name string, get func(r *Realm, state S) any, set func(r *R
 	return m
 }
 
+// constant is a getter for any receiver.
+func constant(name string, v any) member {
+	return member{name: name, get: func(*Realm, goja.Value, arguments) any { return v }}
+}
+
 func tagMember(tag string) member {
-	return member{name: "[Symbol.toStringTag]", symbol: goja.SymToStringTag, get: func(*Realm, goja.Value, arguments) any { return tag }}
+	m := constant("[Symbol.toStringTag]", tag)
+	m.symbol = goja.SymToStringTag
+	return m
 }
 
 // installedClass is a class in one runtime.
@@ -115,9 +126,15 @@ func (r *Realm) class(id classID) *installedClass {
 	return c
 }
 
-// classNatives returns the natives of a part that exports only this class.
-func classNatives(id classID) func(*Realm) members {
-	return func(r *Realm) members { return members{r.class(id).name: r.class(id).function()} }
+// classNatives returns the natives of a part that exports only these classes.
+func classNatives(ids ...classID) func(*Realm) members {
+	return func(r *Realm) members {
+		exports := members{}
+		for _, id := range ids {
+			exports[r.class(id).name] = r.class(id).function()
+		}
+		return exports
+	}
 }
 
 // trap implements proxyHandler.

@@ -30,10 +30,6 @@ func bytesNatives(r *Realm) members {
 	}
 }
 
-func encodingNatives(r *Realm) members {
-	return members{"newDecoder": r.newDecoder, "encodeInto": r.encodeInto}
-}
-
 // byteArgument returns the memory of a Uint8Array argument without copying it.
 func (r *Realm) byteArgument(c goja.FunctionCall, i int) []byte {
 	b, ok := encode.Bytes(c.Argument(i))
@@ -49,48 +45,111 @@ func decodeUTF8(b []byte) string {
 	return strings.TrimPrefix(text, byteOrderMark)
 }
 
-func (r *Realm) encodeInto(c goja.FunctionCall) goja.Value {
-	target := r.byteArgument(c, 1)
+// newTextEncoderClass has no brand checks, because scripts pass encode on without its receiver.
+func newTextEncoderClass() *class {
+	return &class{
+		name:      "TextEncoder",
+		construct: func(r *Realm, prototype *goja.Object, _ arguments) *goja.Object { return r.rt.CreateObject(prototype) },
+		members: []member{
+			constant("encoding", "utf-8"),
+			static("encode", 0, func(r *Realm, args arguments) any { return r.vs.NewBytes([]byte(r.optionalText(args.at(0), ""))) }),
+			static("encodeInto", 2, (*Realm).encodeInto),
+			tagMember("TextEncoder"),
+		},
+	}
+}
+
+func (r *Realm) encodeInto(args arguments) any {
+	source, destination := args.at(0), args.at(1)
+	if !r.rt.InstanceOf(destination, r.builtin.Get("Uint8Array").ToObject(r.rt)) {
+		panic(r.rt.NewTypeError("TextEncoder.encodeInto: the destination must be a Uint8Array"))
+	}
+	text, isString := source.(goja.String)
+	if !isString {
+		text = r.stringOf(r.rt.ToValue(r.text(source)))
+	}
+	target := r.byteArgument(goja.FunctionCall{Arguments: arguments{destination}}, 0)
 	read, written := 0, 0
-	for _, char := range c.Argument(0).String() {
+	// No more code units can fit than there are bytes, so a loop over a long text converts each only a few times.
+	for _, char := range text.Substring(0, min(text.Length(), len(target))).String() {
 		if written+utf8.RuneLen(char) > len(target) {
 			break
 		}
 		written += utf8.EncodeRune(target[written:], char)
 		read += utf16.RuneLen(char)
 	}
-	return r.rt.NewArray(read, written)
+	result := r.rt.NewObject()
+	r.define(result, "read", read)
+	r.define(result, "written", written)
+	return result
 }
 
-func (r *Realm) newDecoder(c goja.FunctionCall) goja.Value {
-	label, fatal, keepBOM := c.Argument(0).String(), c.Argument(1).ToBoolean(), c.Argument(2).ToBoolean()
+// textDecoder is the state of a TextDecoder.
+type textDecoder struct {
+	encoding          string
+	isFatal, keepsBOM bool
+	decodeChunk       chunkDecoder
+	pending           []byte // an incomplete character
+	hasStarted        bool   // this stream has produced text
+}
+
+func newTextDecoderClass() *class {
+	return &class{
+		name: "TextDecoder",
+		construct: func(r *Realm, prototype *goja.Object, args arguments) *goja.Object {
+			return r.newInstance(prototype, r.newTextDecoder(args.at(0), args.at(1)))
+		},
+		members: []member{
+			getter("encoding", func(_ *Realm, d *textDecoder) any { return d.encoding }),
+			getter("fatal", func(_ *Realm, d *textDecoder) any { return d.isFatal }),
+			getter("ignoreBOM", func(_ *Realm, d *textDecoder) any { return d.keepsBOM }),
+			method("decode", 0, (*Realm).decodeText),
+			tagMember("TextDecoder"),
+		},
+	}
+}
+
+func (r *Realm) newTextDecoder(labelValue, options goja.Value) *textDecoder {
+	d := &textDecoder{isFatal: isSet(options, "fatal"), keepsBOM: isSet(options, "ignoreBOM")}
+	label := r.optionalText(labelValue, "utf-8")
 	enc, err := htmlindex.Get(label)
 	// htmlindex also trims Unicode spaces, and folds the Kelvin sign to k.
 	if err != nil || enc == encoding.Replacement || strings.ContainsFunc(strings.Trim(label, asciiWhitespace), isNotGraphicASCII) {
 		panic(r.newError("RangeError", "TextDecoder: the encoding %.40q is not supported", label))
 	}
-	name, err := htmlindex.Name(enc)
+	d.encoding, err = htmlindex.Name(enc)
 	r.must(err)
-	decode := newChunkDecoder(name, enc)
-	var pending []byte
-	started := false
-	return r.newObject(members{"encoding": name, "decode": func(c goja.FunctionCall) goja.Value {
-		input, last := r.byteArgument(c, 0), !c.Argument(1).ToBoolean()
-		if len(pending) > 0 {
-			input = append(pending, input...)
-		}
-		text, rest, valid := decode(input, last)
-		pending = bytes.Clone(rest)
-		first := !started
-		started = !last && (started || text != "")
-		if fatal && !valid {
-			panic(r.rt.NewTypeError("TextDecoder: the data is not valid %s", name))
-		}
-		if first && !keepBOM && strings.HasPrefix(name, "utf-") {
-			text = strings.TrimPrefix(text, byteOrderMark)
-		}
-		return r.rt.ToValue(text)
-	}})
+	d.decodeChunk = newChunkDecoder(d.encoding, enc)
+	return d
+}
+
+func (r *Realm) decodeText(d *textDecoder, args arguments) any {
+	source := args.at(0)
+	isLast := !isSet(args.at(1), "stream") // first, because a getter may detach the buffer
+	input, isBytes := encode.Bytes(source)
+	if !isBytes && !goja.IsUndefined(source) {
+		input, _ = encode.Bytes(r.invoke(r.require("bytes"), "view", source, r.rt.ToValue("TextDecoder.decode")))
+	}
+	if len(d.pending) > 0 {
+		input = append(d.pending, input...)
+	}
+	text, rest, isValid := d.decodeChunk(input, isLast)
+	d.pending = bytes.Clone(rest)
+	isFirst := !d.hasStarted
+	d.hasStarted = !isLast && (d.hasStarted || text != "")
+	if d.isFatal && !isValid {
+		panic(r.rt.NewTypeError("TextDecoder: the data is not valid %s", d.encoding))
+	}
+	if isFirst && !d.keepsBOM && strings.HasPrefix(d.encoding, "utf-") {
+		text = strings.TrimPrefix(text, byteOrderMark)
+	}
+	return text
+}
+
+// isSet reads a flag from options that may have any type.
+func isSet(options goja.Value, name string) bool {
+	o, ok := options.(*goja.Object)
+	return ok && property(o, name).ToBoolean()
 }
 
 func isNotGraphicASCII(char rune) bool { return char <= ' ' || char > '~' }

@@ -16,8 +16,14 @@ import (
 // property constructor counts only where the script calls it or passes it on.
 var compilers = lazy.Regexp(`^(\Weval\b|\WFunction\b|.\.constructor[(),;])`)
 
+// stackCaptures removes the calls with which error classes name their constructor, but do not call it.
+var stackCaptures = strings.NewReplacer("captureStackTrace(this, this.constructor)", "", "captureStackTrace?.(this, this.constructor)", "")
+
 func mayCompileCode(script string) bool {
 	script = " " + script
+	if strings.Contains(script, "captureStackTrace") {
+		script = stackCaptures.Replace(script)
+	}
 	// Searching for the words first is much faster than searching with the pattern.
 	for _, word := range []string{"eval", "Function", ".constructor"} {
 		for at := 0; ; {

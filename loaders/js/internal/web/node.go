@@ -121,9 +121,6 @@ func nodeUtilNatives(r *Realm) members {
 	return members{
 		"isWebClass": func(name string) bool { return r.platform.byGlobal[name] != "" },
 		"classOf":    func(o *goja.Object) string { return o.ClassName() },
-		"urlClasses": func(goja.FunctionCall) goja.Value {
-			return r.newObject(members{"URL": r.class(urlClass).function(), "URLSearchParams": r.class(searchParamsClass).function()})
-		},
 		"proxyDetails": func(c goja.FunctionCall) goja.Value {
 			proxy, ok := scriptProxyOf(c.Argument(0))
 			if !ok {

@@ -59,7 +59,7 @@ func standardParts() []part {
 
 		// Bytes, text and streams.
 		{name: "bytes", natives: bytesNatives},
-		{name: "encoding", globals: []string{"TextEncoder", "TextDecoder"}, natives: encodingNatives},
+		{name: "encoding", globals: []string{"TextEncoder", "TextDecoder"}, natives: classNatives(textEncoderClass, textDecoderClass)},
 		{name: "blob", globals: []string{"Blob", "File"}},
 		{name: "transforms", globals: []string{"TextEncoderStream", "TextDecoderStream", "CompressionStream", "DecompressionStream"}, natives: compressionNatives},
 		{name: "streams.gen.js"},

@@ -30,6 +30,18 @@ func TestRegExpTriggersNeedWholeNames(t *testing.T) {
 	}
 }
 
+func TestCapturingAStackCompilesNoCode(t *testing.T) {
+	for script, want := range map[string]bool{
+		`Error.captureStackTrace(this, this.constructor);`:                        false,
+		`Error.captureStackTrace?.(this, this.constructor);`:                      false,
+		`Error.captureStackTrace(this, this.constructor); run(this.constructor);`: true,
+	} {
+		if got := mayCompileCode(script); got != want {
+			t.Errorf("mayCompileCode(%s) = %v", script, got)
+		}
+	}
+}
+
 // Without the engine's fast paths, these calls take quadratic time: many minutes instead of a fraction of a second.
 func TestPatchesKeepTheEnginesFastPaths(t *testing.T) {
 	for _, use := range []string{`RegExp.$1`, `new RegExp("a", "d")`, `[RegExp.$1, new RegExp("a", "v")]`} {

@@ -60,7 +60,6 @@ func newRequestClass() *class {
 	option := func(i int) member {
 		return getter(requestOptions[i].name, func(_ *Realm, q *request) any { return q.options[i] })
 	}
-	constant := func(name string, v any) member { return getter(name, func(*Realm, *request) any { return v }) }
 	clone := func(r *Realm, this goja.Value, _ arguments) any {
 		q := receiver[*request](r, this, "clone")
 		copied := *q
@@ -206,9 +205,7 @@ func (r *Realm) mergeOptions(inherited [optionCount]string, init dictionary) [op
 	}
 	options := inherited
 	for i, option := range requestOptions {
-		if v := init.get(option.name); !goja.IsUndefined(v) {
-			options[i] = r.text(v)
-		}
+		options[i] = r.optionalText(init.get(option.name), options[i])
 		if option.choices != nil && !slices.Contains(option.choices, options[i]) {
 			panic(r.rt.NewTypeError(`Request: %s must be one of ["%s"], got "%s"`, option.name, strings.Join(option.choices, `","`), options[i]))
 		}

@@ -63,9 +63,7 @@ func (r *Realm) newResponse(body, options goja.Value, mediaType string) *respons
 	if p.status < 200 || p.status > 599 {
 		panic(r.newError("RangeError", "Response: status must be between 200 and 599, got %s", code))
 	}
-	if !goja.IsUndefined(statusText) {
-		p.statusText = r.text(statusText)
-	}
+	p.statusText = r.optionalText(statusText, "")
 	if strings.ContainsFunc(p.statusText, func(char rune) bool { return char < ' ' && char != '\t' || char == 0x7f || char > 0xff }) {
 		panic(r.rt.NewTypeError("Response: statusText contains an invalid character"))
 	}

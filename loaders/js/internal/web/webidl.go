@@ -14,6 +14,13 @@ func (r *Realm) text(v goja.Value) string {
 	return v.String()
 }
 
+func (r *Realm) optionalText(v goja.Value, initial string) string {
+	if goja.IsUndefined(v) {
+		return initial
+	}
+	return r.text(v)
+}
+
 func (r *Realm) requireArguments(args arguments, count int, caller string) {
 	if len(args) < count {
 		noun := "arguments"
@@ -37,12 +44,10 @@ func (r *Realm) dictionary(v goja.Value, caller string) dictionary {
 
 // get returns undefined for a missing option.
 func (d dictionary) get(name string) goja.Value {
-	if d.object != nil {
-		if v := d.object.Get(name); v != nil {
-			return v
-		}
+	if d.object == nil {
+		return goja.Undefined()
 	}
-	return goja.Undefined()
+	return property(d.object, name)
 }
 
 // typeOf is the operator typeof.
@@ -88,6 +93,7 @@ func pairAt(pairs []pair, i int) (pair, bool) {
 // eachPair visits an iterable of pairs. It throws the complaint for any other item.
 func (r *Realm) eachPair(iterable *goja.Object, complaint string, visit func(name, value string)) {
 	r.rt.ForOf(iterable, func(item goja.Value) bool {
+		r.must(r.vs.Stopped()) // an iterator of built-in functions would never notice an interrupt
 		var parts []goja.Value
 		if _, ok := item.(*goja.Object); ok {
 			r.rt.ForOf(item, func(v goja.Value) bool {

@@ -1,4 +1,4 @@
-// URL, Headers, Request and Response create their members late, and a body's stream too. None of that may show.
+// The classes that are written in Go create their members late, and a body's stream too. None of that may show.
 import { collect, errors, suite } from "./cases.js"
 
 const url = "http://a.test/x?a=1"
@@ -99,6 +99,13 @@ export const load = suite({
   "a request that is passed on": async () => {
     const first = new Request(url, { method: "POST", body: "a" }), { body } = first, second = new Request(first)
     return [first.bodyUsed, second.body === body, await second.text()]
+  },
+  "text codecs": async () => {
+    class Lenient extends TextDecoder { extra = 1 }
+    const encoder = new TextEncoder(), decoder = new Lenient("utf8", { ignoreBOM: true })
+    return [[...encoder.encode()], [...encoder.encode(null)], encoder.encodeInto("aé😀", new Uint8Array(6)), encoder.encodeInto("😀", new Uint8Array(1)),
+      decoder.extra, decoder.encoding, decoder.fatal, decoder.ignoreBOM, decoder.decode(new Uint8Array([0xc3]), { stream: true }),
+      decoder.decode(new DataView(new Uint8Array([0xa9]).buffer)), await errors(() => encoder.encodeInto("a", []), () => decoder.decode("a"), () => TextDecoder())]
   },
   "bytes are not shared": async () => {
     const source = new Uint8Array([97]), blob = new Blob(["b"]), r = new Response(source), copy = r.clone()

@@ -1,7 +1,8 @@
 /** @type {{isProxy(value: object): boolean}} */
 const native = require("native");
 
-const errorClasses = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
+// Naming a built-in class creates it, so this waits for an error.
+const errorClasses = () => [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
 
 /**
  * @param {string} message
@@ -45,7 +46,7 @@ function shell(value, tag, clone) {
       if (source.detached) throw exception("structuredClone: cannot clone a detached ArrayBuffer");
       return source.slice(0);
     case "Boolean": case "Number": case "String": case "BigInt": return Object(source.valueOf());
-    case "Error": return new (errorClasses.find(({ name }) => name === source.name) ?? Error)(Object.hasOwn(source, "message") ? source.message : undefined);
+    case "Error": return new (errorClasses().find(({ name }) => name === source.name) ?? Error)(Object.hasOwn(source, "message") ? source.message : undefined);
     case "DOMException": return exception(source.message, source.name);
     case "Blob": return source.slice(0, source.size, source.type);
     case "File": return new (require("./blob.cjs").File)([source], source.name, source);

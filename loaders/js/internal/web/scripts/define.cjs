@@ -5,9 +5,11 @@
  * @param {object & ThisType<T>} members
  */
 function define(target, members) {
-  for (const name of Reflect.ownKeys(members)) {
-    Object.defineProperty(target, name, { ...Object.getOwnPropertyDescriptor(members, name), enumerable: false });
-  }
+  /** @param {PropertyKey} name */
+  const copy = (name) => Object.defineProperty(target, name, { ...Object.getOwnPropertyDescriptor(members, name), enumerable: false });
+  // Reflect and an iterator would each cost a fresh runtime more than the patch does.
+  Object.getOwnPropertyNames(members).forEach(copy);
+  Object.getOwnPropertySymbols(members).forEach(copy);
 }
 
 module.exports = { define };

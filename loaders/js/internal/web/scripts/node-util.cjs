@@ -5,7 +5,6 @@
 /**
  * @type {{
  *   isWebClass(name: string): boolean,
- *   urlClasses(): {URL: typeof URL, URLSearchParams: typeof URLSearchParams},
  *   classOf(object: unknown): string,
  *   proxyDetails(value: unknown): [target: object, handler: object] | undefined,
  *   promiseDetails(value: unknown): [state: number, result: unknown] | undefined,
@@ -157,7 +156,7 @@ function path() {
 
 function url() {
   const { Url, parse, resolve, resolveObject, format, fileURLToPath } = require("./node-url.gen.js");
-  const { URL, URLSearchParams } = native.urlClasses();
+  const { URL } = require("./url.cjs"), { URLSearchParams } = require("./searchparams.cjs");
   /** @param {unknown} value @param {{auth?: boolean, fragment?: boolean, search?: boolean, unicode?: boolean}} options */
   function formatAny(value, options) {
     if (!(value instanceof URL)) return format(value);

@@ -30,8 +30,9 @@ function ExtendedRegExp(pattern, givenFlags) {
     pattern = Reflect.get(prototype, "source", pattern);
   }
   const source = pattern === undefined ? "" : `${pattern}`;
-  const target = constructing ? new.target : Builtin;
-  if (!flags.includes("d") && !flags.includes("v")) return Reflect.construct(Builtin, [source, flags], target);
+  // Only Builtin's own instances share compiled patterns between calls.
+  const target = constructing && new.target !== ExtendedRegExp ? new.target : Builtin;
+  if (!flags.includes("d") && !flags.includes("v")) return target === Builtin ? new Builtin(source, flags) : Reflect.construct(Builtin, [source, flags], target);
 
   const sorted = [...flags].sort().join("");
   if (!/^d?g?i?m?s?[uv]?y?$/.test(sorted)) throw new SyntaxError(`Invalid flags supplied to RegExp constructor '${flags}'`);

@@ -1,0 +1,3 @@
+// The part has no script. url.go defines its class.
+declare const url: { URL: typeof URL }
+export = url
