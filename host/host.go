@@ -174,12 +174,13 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	errorCounter := &access.ErrorCounter{Counts: new(answers.Counter), Owners: h.catalog, Log: log,
 		IsConfigured: func(name string) bool { return h.registry.View().IsConfigured(name) },
 		Counted:      func(scope, code string) { h.registry.View().CountClientError(scope, code) }}
+	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log,
+		Evicted: func(namespace string, bytes int64) { quota.CountEvicted(h.registry.StorageQuotas(), namespace, bytes) }})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened,
 		Memory: h.resources.Usage, Resources: h.resources, Invalidations: invalidations, KeyStats: keyStats, Errors: errorCounter,
-		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Metrics: m, Tracer: o.Tracer, Log: log})
+		Loaders: h.loaders, Deployments: h.deployments, Watermarks: watermarks, Gate: h.capacity, Metrics: m, Tracer: o.Tracer, Log: log})
 	h.queueSaver = h.registry.SaveQueues()
-	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log})
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
 		CompiledDir: h.loaders.UploadCacheDir()})

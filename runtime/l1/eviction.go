@@ -46,14 +46,15 @@ func (c *Client) RetentionCheck(override string) func(hasTTL bool) error {
 
 // MemoryLimit is what one server does about its memory.
 type MemoryLimit struct {
-	Policy   string // maxmemory-policy
-	MaxBytes int64  // maxmemory; 0 if there is none
+	Policy    string // maxmemory-policy
+	MaxBytes  int64  // maxmemory; 0 if there is none
+	UsedBytes int64  // what the server compares with MaxBytes; 0 if it hides that
 }
 
 // MemoryLimits reads the settings of each primary. It omits one that does not report its policy.
 func (c *Client) MemoryLimits(ctx context.Context) (limits []MemoryLimit, err error) {
-	err = c.redis.MemoryLimits(ctx, func(policy string, maxBytes int64) {
-		limits = append(limits, MemoryLimit{policy, maxBytes})
+	err = c.redis.MemoryLimits(ctx, func(policy string, maxBytes, usedBytes int64) {
+		limits = append(limits, MemoryLimit{policy, maxBytes, usedBytes})
 	})
 	return limits, err
 }

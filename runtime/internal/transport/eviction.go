@@ -79,8 +79,9 @@ func infoField(info, name string) (value string, found bool) {
 	return value, found
 }
 
-// MemoryLimits calls visit with the maxmemory-policy and maxmemory of each primary that reports a policy.
-func (c *Client) MemoryLimits(ctx context.Context, visit func(policy string, maxBytes int64)) error {
+// MemoryLimits calls visit with the maxmemory-policy, the maxmemory and the memory that counts toward it,
+// of each primary that reports a policy.
+func (c *Client) MemoryLimits(ctx context.Context, visit func(policy string, maxBytes, usedBytes int64)) error {
 	ctx, cancel := context.WithTimeout(ctx, c.opts.Timeout)
 	defer cancel()
 	nodes, err := c.primaries(ctx)
@@ -93,9 +94,12 @@ func (c *Client) MemoryLimits(ctx context.Context, visit func(policy string, max
 			return err
 		}
 		if policy, found := infoField(info, "maxmemory_policy"); found {
-			size, _ := infoField(info, "\nmaxmemory")
-			maxBytes, _ := strconv.ParseInt(size, 10, 64) // 0 if the server hides it
-			visit(policy, maxBytes)
+			bytes := func(name string) int64 {
+				text, _ := infoField(info, "\n"+name)
+				n, _ := strconv.ParseInt(text, 10, 64) // 0 if the server hides it
+				return n
+			}
+			visit(policy, bytes("maxmemory"), max(bytes("used_memory")-bytes("mem_not_counted_for_evict"), 0))
 		}
 	}
 	return nil

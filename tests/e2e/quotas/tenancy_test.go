@@ -50,6 +50,12 @@ func TestFleet(t *testing.T) {
 		t.Parallel()
 		testNewFiles(t, binary)
 	})
+	for _, mode := range []string{"standalone", "cluster"} {
+		t.Run("maxmemory "+mode, func(t *testing.T) {
+			t.Parallel()
+			testMaxMemory(t, binary, mode)
+		})
+	}
 	for _, mode := range []string{"standalone", "cluster", "embedded"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()

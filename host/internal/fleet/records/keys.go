@@ -60,6 +60,7 @@ var (
 	FinalUsage       = Kind{"!final-usage:{digest}", Service}
 	DeletedTenants   = Kind{"!deleted-tenants:v1:{day}", Service}
 	StorageScan      = Kind{"!storage-scan", Service}
+	MemoryScan       = Kind{"!memory-scan", Service}
 	ScanCount        = Kind{"!scans:{name}", Service}
 	Checkpoint       = Kind{"!replication:{source}:{slot}", Service}
 	KnownNames       = Kind{"!namespaces", Service}
@@ -83,7 +84,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, Generation, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
 		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, DeletedTenants,
-		StorageScan, ScanCount, Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		StorageScan, MemoryScan, ScanCount, Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

@@ -67,6 +67,7 @@ type Options struct {
 	Errors      *access.ErrorCounter // may be nil
 	Usage       *usage.Ledger        // may be nil
 	KeyStats    *keystats.Sampler    // may be nil
+	Gate        quota.Gate           // may be nil
 	Metrics     *metrics.Metrics
 	Tracer      *tracing.Tracer // may be nil
 	Log         *slog.Logger

@@ -5,16 +5,31 @@
 // definition: package backend refuses a server that can evict the configuration's data.
 //
 // It also reports how full Redis is (memory.go), and who fills it (storage.go). Both are read on request.
+//
+// It keeps caches from filling a Redis that has a maxmemory and noeviction (room.go, gate.go):
+//
+//   - At 90 % of maxmemory, one instance evicts down to 80 %. In a cluster, the fullest primary decides.
+//   - It takes from the tenants whose caches hold the most, open or closed, until those are level. A namespace
+//     of the configuration is a tenant of its own, unless it names one.
+//   - If other data takes most of Redis, caches keep half of the room that it leaves below 95 %. If that
+//     data alone exceeds maxmemory, nothing is evicted.
+//   - At 95 %, a cache that has a quota stores nothing, so the rest is left to stores, tombstones and leases.
+//     A cache without a quota does not measure its writes, so it can outrun the eviction.
 package capacity
 
 import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/eviction"
+	"github.com/cocache/cocache/internal/notice"
+	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -26,6 +41,9 @@ const (
 
 // Redis is the part of *l1.Client that a Monitor uses.
 type Redis interface {
+	records.Redis
+	eviction.Redis
+	Namespace(name string, node entry.NodeID) *l1.Namespace
 	MemoryLimits(ctx context.Context) ([]l1.MemoryLimit, error)
 	Info(ctx context.Context) ([]map[string]string, error)
 	MeasureStorage(ctx context.Context, namespaces []string, pause func() error) (map[string]int64, error)
@@ -37,6 +55,8 @@ type Options struct {
 	Config  func() *config.Config // the active one
 	Catalog *catalog.Catalog
 	Log     *slog.Logger
+	// Evicted is told the bytes of valid entries that Run has evicted from a namespace, by its storage name.
+	Evicted func(namespace string, bytes int64)
 }
 
 // Monitor reports the risks of a running service. It is safe for concurrent use.
@@ -46,6 +66,10 @@ type Monitor struct {
 
 	memory memoryReadings
 	scans  storageScans
+
+	gate                *gate
+	evictedBytes        atomic.Int64
+	evictions, failures notice.Notice
 
 	mu      sync.Mutex
 	servers []l1.MemoryLimit // guarded by mu; as they were last read
@@ -60,14 +84,19 @@ type logKey struct {
 
 // New returns a monitor. It parses no definition while Redis has noeviction and no maxmemory.
 func New(o Options) *Monitor {
-	return &Monitor{opts: o, census: newCensus(o.Catalog), scans: storageScans{wanted: make(chan struct{}, 1)}}
+	return &Monitor{opts: o, census: newCensus(o.Catalog), gate: newGate(), scans: storageScans{wanted: make(chan struct{}, 1)}}
 }
 
-// Run logs new risks, and runs the scans that Storage asks for, until ctx ends.
+// Run logs new risks, makes room in Redis, and runs the scans that Storage asks for, until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
 	var scanner sync.WaitGroup
 	defer scanner.Wait()
 	scanner.Go(func() { m.runScans(ctx) })
+	if !m.opts.Config().Redis.Embedded() { // which evicts by itself
+		full := make(chan struct{}, 1)
+		scanner.Go(func() { m.watchMemory(ctx, full) })
+		scanner.Go(func() { m.makeRoom(ctx, full) })
+	}
 	m.Memory(ctx) // later readings count the evictions since this one
 	m.memory.expire()
 	for {

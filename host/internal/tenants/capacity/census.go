@@ -2,10 +2,12 @@ package capacity
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/cocache/cocache/host/config"
+	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
@@ -112,6 +114,20 @@ func (c *census) total(withNames bool) (all demand) {
 		all.add(d)
 	}
 	return all
+}
+
+// caches returns the storage names of all tenants' caches.
+func (c *census) caches() (names []string) {
+	c.mu.Lock()
+	tenants := maps.Clone(c.tenants) // because the catalog calls the census under its own lock
+	c.mu.Unlock()
+	for tenant, d := range tenants {
+		prefix := nsname.Prefix(tenant, c.catalog.ID(tenant))
+		for _, local := range d.caches {
+			names = append(names, prefix+local)
+		}
+	}
+	return names
 }
 
 // quotasOfOthers returns the sum of the quotas of all tenants but one.

@@ -34,9 +34,11 @@ func (r *fakeRedis) Info(context.Context) (servers []map[string]string, _ error)
 	return servers, nil
 }
 
+func (*fakeRedis) MemoryLimits(context.Context) ([]l1.MemoryLimit, error) { return nil, nil }
+
 func monitorOf(redis Redis) *Monitor {
 	cfg := &config.Config{Redis: config.Redis{Mode: "standalone", Addresses: []string{"127.0.0.1:1"}}}
-	return &Monitor{opts: Options{Redis: redis, Config: func() *config.Config { return cfg }}}
+	return &Monitor{opts: Options{Redis: redis, Config: func() *config.Config { return cfg }}, gate: newGate()}
 }
 
 func TestMemoryOfTheFullestPrimary(t *testing.T) {

@@ -17,6 +17,9 @@ var (
 	evictedDesc = prometheus.NewDesc("cocache_redis_evicted_keys_total",
 		"Keys that all primaries of Redis have evicted since this instance started. It is absent while unknown. "+
 			"Aggregate it with max.", nil, nil)
+	madeRoomDesc = prometheus.NewDesc("cocache_maxmemory_evicted_bytes_total",
+		"Bytes of entries that could still be served, and that this instance has evicted from caches because Redis "+
+			"was near its maxmemory.", nil, nil)
 )
 
 // Metrics reads Redis's memory at each scrape. It omits what is unknown.
@@ -28,9 +31,11 @@ func (collector) Describe(out chan<- *prometheus.Desc) {
 	out <- usedDesc
 	out <- maxDesc
 	out <- evictedDesc
+	out <- madeRoomDesc
 }
 
 func (c collector) Collect(out chan<- prometheus.Metric) {
+	out <- prometheus.MustNewConstMetric(madeRoomDesc, prometheus.CounterValue, float64(c.monitor.evictedBytes.Load()))
 	memory, known := c.monitor.Memory(context.Background()) // bounded by the command timeout
 	if !known {
 		return

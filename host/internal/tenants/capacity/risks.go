@@ -23,6 +23,7 @@ type demand struct {
 	stores, versioned, deployable []string
 	storesWithTTL                 []string
 	quotaBytes                    int64
+	caches                        []string // without a prefix; add leaves them out
 }
 
 // demandOf names each namespace with the given prefix.
@@ -31,6 +32,8 @@ func demandOf(namespaces []config.Namespace, prefix string) (d demand) {
 		quota := min(ns.Storage.MaxBytes, maxQuotaBytes)
 		if ns.Policy.Type.Sole() {
 			d.stores = append(d.stores, prefix+ns.Name)
+		} else if ns.Join == nil {
+			d.caches = append(d.caches, ns.Name)
 		}
 		if ns.Policy.StoresWithTTL() {
 			d.storesWithTTL = append(d.storesWithTTL, prefix+ns.Name)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/host/internal/tenants/eviction"
 	"github.com/cocache/cocache/internal/wait"
 )
 
@@ -20,8 +21,6 @@ const (
 	// After a scan, its result is used for minScanRest, or for scanRestFactor times its duration.
 	minScanRest    = 5 * time.Second
 	scanRestFactor = 10
-	// scanPauseFactor is the time that a scan waits after a page, as a multiple of the page's duration.
-	scanPauseFactor = 3
 	// maxScanWait is how long after a scan was requested callers wait for it.
 	maxScanWait = 2 * time.Second
 	// maxRanked limits Storage.Tenants.
@@ -126,12 +125,7 @@ func (m *Monitor) scan(ctx context.Context) (Storage, error) {
 			names = append(names, nsname.Prefix(e.Name, e.ID)+local)
 		}
 	}
-	pageBegan := time.Now()
-	stored, err := m.opts.Redis.MeasureStorage(ctx, names, func() error {
-		wait.Sleep(ctx, scanPauseFactor*time.Since(pageBegan))
-		pageBegan = time.Now()
-		return ctx.Err()
-	})
+	stored, err := m.opts.Redis.MeasureStorage(ctx, names, eviction.Throttle(ctx))
 	if err != nil {
 		return Storage{}, err
 	}

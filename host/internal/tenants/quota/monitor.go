@@ -1,13 +1,11 @@
 package quota
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
-	_ "embed"
 	"log/slog"
 	mathrand "math/rand/v2"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -25,13 +23,6 @@ const (
 	minRest = time.Second
 	// settleTime lets writes that were reported before a scan began reach Redis, so that it sees them.
 	settleTime = 250 * time.Millisecond
-	leaseTTL   = 6 * time.Second
-)
-
-var (
-	//go:embed lease.lua
-	leaseSource string
-	leaseScript = l1.NewRecordScript("storage-lease", leaseSource)
 )
 
 // Monitor keeps the estimates of an instance's quotas current. Without quotas it sends no commands.
@@ -89,35 +80,20 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error
 	if time.Now().Before(m.nextScan) {
 		return false, nil
 	}
-	id := rand.Text()
-	if held, err := m.lease(ctx, id, leaseTTL); !held {
-		return false, err
-	}
-	quotas, finish := m.withRequested(quotas)
-	defer finish()
-	began := time.Now()
-	renewing, stop := context.WithCancel(ctx)
-	var renewer sync.WaitGroup
-	renewer.Go(func() {
-		for wait.Sleep(renewing, leaseTTL/3) {
-			_, _ = m.lease(ctx, id, leaseTTL) // if the lease is lost, the scan ID still fences the result
+	var scanErr error
+	ran, err := eviction.UnderLease(ctx, m.Redis, records.StorageScan.Key(), func(id string) (rest time.Duration) {
+		quotas, finish := m.withRequested(quotas)
+		defer finish()
+		began := time.Now()
+		scanErr = m.measure(ctx, id, quotas) // if the lease is lost, the scan ID still fences the result
+		rest = max(minRest, time.Since(began))
+		if slices.ContainsFunc(quotas, (*Quota).fillsFast) {
+			rest = time.Since(began) - settleTime
 		}
+		m.nextScan = time.Now().Add(rest + tick) // every other instance asks for the lease before then
+		return rest
 	})
-	err := m.measure(ctx, id, quotas)
-	stop()
-	renewer.Wait()
-	rest := max(minRest, time.Since(began))
-	if slices.ContainsFunc(quotas, (*Quota).fillsFast) {
-		rest = max(time.Since(began)-settleTime, time.Millisecond)
-	}
-	_, _ = m.lease(ctx, id, rest)            // on failure the lease expires by itself
-	m.nextScan = time.Now().Add(rest + tick) // every other instance asks for the lease before then
-	return err == nil, err
-}
-
-func (m *Monitor) lease(ctx context.Context, id string, ttl time.Duration) (held bool, err error) {
-	holder, err := m.Redis.Eval(ctx, leaseScript, records.StorageScan.Key(), id, strconv.FormatInt(ttl.Milliseconds(), 10))
-	return slices.Equal(holder, []string{id}), err
+	return ran && scanErr == nil, cmp.Or(err, scanErr)
 }
 
 // measure sets each estimate to what a scan finds and does not evict, plus what was admitted since the scan began.

@@ -62,12 +62,19 @@ type Redis interface {
 	FreeUnusedTags(ctx context.Context, namespaces []string) error
 }
 
+// Gate keeps caches from filling Redis; *capacity.Monitor implements it.
+type Gate interface {
+	Admit(bytes int64) bool
+}
+
 // Quota is the limit of one namespace in one configuration. It is safe for concurrent use.
 type Quota struct {
 	// Evict frees space in a cache, and is nil for a store. It must be set before a Monitor sees the Quota.
 	Evict eviction.Func
 	// HasTags reports that the namespace may have tags, which can outlast their entries. It is set with Evict.
 	HasTags bool
+	// Gate can refuse a cache's write that fits in the quota. It is set with Evict, and may be nil.
+	Gate Gate
 
 	maxBytes int64
 	*meter
@@ -131,6 +138,14 @@ const (
 )
 
 func (q *Quota) reserve(bytes int64, p purpose) error {
+	if p != forTombstone && q.Gate != nil && !q.Gate.Admit(bytes) {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		if p != forPrediction {
+			q.refused++
+		}
+		return &problem.QuotaError{MaxBytes: q.maxBytes, NeededBytes: bytes, RedisIsFull: true}
+	}
 	for isRepeated := false; ; isRepeated = true {
 		decided, err := q.tryReserve(bytes, p, isRepeated)
 		if decided {
@@ -214,6 +229,17 @@ func (q *Quota) Figures() *figures.Storage {
 	defer q.mu.Unlock()
 	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: q.shared.used + q.unreported,
 		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused, EvictedBytes: q.evictedBytes}
+}
+
+// CountEvicted adds bytes that were evicted for another reason than a quota to the namespace's figures, if it is among quotas.
+func CountEvicted(quotas []*Quota, namespace string, bytes int64) {
+	for _, q := range quotas {
+		if q.namespace == namespace {
+			q.mu.Lock()
+			q.evictedBytes += uint64(bytes)
+			q.mu.Unlock()
+		}
+	}
 }
 
 // report adds the unreported bytes to the estimate in Redis and reads it. If another goroutine is

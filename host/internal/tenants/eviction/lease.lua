@@ -6,5 +6,6 @@
 -- Returns the ID of the holder.
 local holder = redis.call('GET', KEYS[1])
 if holder and holder ~= ARGV[1] then return {holder} end
+redis.call('PEXPIRE', KEYS[1], ARGV[2]) -- a write command, so that a full Redis accepts SET
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return {ARGV[1]}

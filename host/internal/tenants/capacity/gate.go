@@ -1,0 +1,118 @@
+package capacity
+
+// This file keeps caches out of the last twentieth of maxmemory, which an eviction alone cannot do: a cache
+// can be filled faster than Redis is scanned.
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/l1"
+)
+
+// The shares of maxmemory at which caches are refused, at which they are evicted, and down to which.
+const (
+	ceilingShare = 0.95
+	highShare    = 0.9
+	lowShare     = 0.8
+)
+
+const (
+	// gateSteps divides the room below the ceiling. An instance admits one step before it reads Redis's
+	// memory again, so that several instances together do not pass the ceiling.
+	gateSteps = 8
+	// maxGateWait is how long a write waits for that reading.
+	maxGateWait = 100 * time.Millisecond
+	// Without writes, the memory is read at these intervals if Redis has a limit, and if it is nearly full.
+	limitedInterval = time.Second
+	fullInterval    = 250 * time.Millisecond
+)
+
+// gate admits the writes of caches by the last reading of Redis's memory.
+type gate struct {
+	wanted chan struct{} // asks for a reading
+
+	mu       sync.Mutex    // guards the fields below
+	limited  bool          // a primary refuses writes at its maxmemory
+	room     int64         // below the ceiling, on the primary that has the least
+	step     int64         // the bytes after which writes wait for a reading
+	admitted int64         // since the reading
+	read     chan struct{} // closed by the next reading
+}
+
+func newGate() *gate { return &gate{wanted: make(chan struct{}, 1), read: make(chan struct{})} }
+
+// Admit reports whether a cache may add the given bytes to Redis. Stores do not ask, so the rest is theirs.
+// It admits everything while Run is not running, or cannot read Redis's memory.
+func (m *Monitor) Admit(bytes int64) bool {
+	g := m.gate
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.limited {
+		return true
+	}
+	for began := time.Now(); g.admitted > g.step && time.Since(began) < maxGateWait; {
+		read := g.read
+		wait.Notify(g.wanted)
+		g.mu.Unlock()
+		wait.Pause(context.Background(), maxGateWait-time.Since(began), read)
+		g.mu.Lock()
+	}
+	if g.limited && g.admitted+bytes > g.room {
+		return false
+	}
+	g.admitted += bytes
+	return true
+}
+
+// update applies a reading of the primaries that refuse writes when they are full.
+func (g *gate) update(servers []l1.MemoryLimit) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.limited, g.admitted = len(servers) > 0, 0
+	for i, s := range servers {
+		if room := shareOf(s, ceilingShare) - s.UsedBytes; i == 0 || room < g.room {
+			g.room = room
+			g.step = max(room/gateSteps, s.MaxBytes/1000)
+		}
+	}
+	close(g.read)
+	g.read = make(chan struct{})
+}
+
+func shareOf(s l1.MemoryLimit, share float64) int64 { return int64(share * float64(s.MaxBytes)) }
+
+// watchMemory updates the gate until ctx ends, and notifies full while a primary is at its high mark.
+func (m *Monitor) watchMemory(ctx context.Context, full chan<- struct{}) {
+	defer m.gate.update(nil)
+	for interval := time.Duration(0); wait.Pause(ctx, interval, m.gate.wanted); {
+		servers, err := m.refusingServers(ctx) // the Redis client logs an outage
+		m.gate.update(servers)
+		_, isFull := fullestAtHighMark(servers)
+		switch {
+		case isFull:
+			wait.Notify(full)
+			interval = fullInterval
+		case len(servers) > 0 || err != nil:
+			interval = limitedInterval
+		default:
+			interval = checkInterval
+		}
+	}
+}
+
+// refusingServers reads the primaries that refuse writes at a maxmemory. Any other policy makes room by itself.
+func (m *Monitor) refusingServers(ctx context.Context) (refusing []l1.MemoryLimit, _ error) {
+	servers, err := m.opts.Redis.MemoryLimits(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range servers {
+		if s.MaxBytes > 0 && !l1.Evicts(s.Policy, true) {
+			refusing = append(refusing, s)
+		}
+	}
+	return refusing, nil
+}
