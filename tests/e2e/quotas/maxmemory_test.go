@@ -60,7 +60,7 @@ func testMaxMemory(t *testing.T, binary, mode string) {
 				switch r := put(w, "growing/cache", key); {
 				case r.Status == http.StatusNoContent:
 					stored.Add(1)
-				case r.Status == full && strings.Contains(r.Body, "maxmemory"):
+				case r.Status == http.StatusServiceUnavailable && strings.Contains(r.Body, "maxmemory"):
 					refused.Add(1)
 				default:
 					t.Errorf("a write to the cache: %d %s", r.Status, r.Body)

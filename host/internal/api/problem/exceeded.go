@@ -18,7 +18,7 @@ type QuotaError struct {
 
 func (e *QuotaError) Error() string {
 	if e.RedisIsFull {
-		return "Redis is near its maxmemory, so caches store nothing until an eviction has made room; retry, or ask the operator to raise maxmemory"
+		return "the write was not applied: Redis is out of memory for caches until an eviction has made room; retry, or ask the operator to raise maxmemory"
 	}
 	if e.Suspended > 0 {
 		return fmt.Sprintf("the cache stores nothing for another %s, because the versions of invalidated keys did not fit into twice storage.max-bytes = %s; lower tombstone-ttl",

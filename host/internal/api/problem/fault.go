@@ -66,6 +66,10 @@ func fault(ctx context.Context, err error) *Problem {
 			Members: Members{Limit: "limits.max-buffer-bytes", Value: strconv.FormatInt(full.Limit, 10)}}
 	}
 	if over, ok := errors.AsType[*QuotaError](err); ok {
+		if over.RedisIsFull { // as if Redis had refused it
+			return &Problem{Status: http.StatusServiceUnavailable, Code: "write-failed", Detail: over.Error(),
+				Members: Members{OutcomeUnknown: new(false)}, Level: slog.LevelDebug}
+		}
 		return &Problem{Status: http.StatusInsufficientStorage, Code: "storage-quota-exceeded", Detail: over.Error(),
 			Members: Members{Limit: "storage.max-bytes", Value: strconv.FormatInt(over.MaxBytes, 10)}}
 	}
