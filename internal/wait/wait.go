@@ -33,6 +33,21 @@ func await(ctx context.Context, timer <-chan time.Time, signal <-chan struct{}) 
 	return true
 }
 
+// Send sends value. It returns false if ctx ends while it waits. It calls ctx.Done only then, because that may allocate.
+func Send[T any](ctx context.Context, to chan<- T, value T) bool {
+	select {
+	case to <- value:
+		return true
+	default:
+	}
+	select {
+	case to <- value:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
 // Notify wakes the receiver of a signal. It never blocks.
 func Notify(signal chan<- struct{}) {
 	select {
