@@ -35,7 +35,7 @@ func (b *FetchBudget) readBody(ctx context.Context, resp *http.Response) ([]byte
 	if len(codings) == 0 && resp.ContentLength > b.f.maxBytes {
 		return nil, b.overBytes()
 	}
-	body, err := b.readAll(ctx, resp.Body, resp.ContentLength, len(codings) > 0)
+	body, err := b.readAll(ctx, resp.Body, bodySize{bytes: resp.ContentLength, isExact: true}, len(codings) > 0)
 	if err != nil {
 		return nil, fmt.Errorf("read response body: %w", err)
 	}
@@ -62,18 +62,40 @@ func (b *FetchBudget) decode(ctx context.Context, coding string, data []byte, st
 		return nil, err
 	}
 	defer func() { _ = r.Close() }()
-	return b.readAll(ctx, r, 4*int64(len(data)), stillEncoded)
+	return b.readAll(ctx, r, bodySize{bytes: 4 * int64(len(data))}, stillEncoded)
 }
 
-// readAll reads r to its end and charges the budget as the bytes arrive.
-func (b *FetchBudget) readAll(ctx context.Context, r io.Reader, sizeHint int64, encoded bool) ([]byte, error) {
-	data := make([]byte, 0, min(max(sizeHint+1, bytes.MinRead), maxPrealloc))
+// bodySize is what is known about the size of a body before it is read.
+type bodySize struct {
+	bytes   int64 // negative if nothing is
+	isExact bool
+}
+
+// readAll reads r to its end and charges the budget as the bytes arrive. A body of exact size gets its whole
+// buffer, and the memory for that, once maxPrealloc bytes have arrived.
+func (b *FetchBudget) readAll(ctx context.Context, r io.Reader, expected bodySize, encoded bool) ([]byte, error) {
+	var reserved int64
+	reserveUpTo := func(total int64) error {
+		more := total - reserved
+		if b.memory == nil || more <= 0 {
+			return nil
+		}
+		reserved = total
+		return b.memory.Reserve(ctx, more)
+	}
+	data := make([]byte, 0, min(max(expected.bytes+1, bytes.MinRead), maxPrealloc))
 	for {
 		if len(data) == cap(data) {
 			// Doubling copies far less than append's growth. The hint avoids a last step that is mostly unused.
 			size := 2 * int64(len(data))
-			if sizeHint >= int64(len(data)) {
-				size = min(size, sizeHint+1)
+			if expected.bytes >= int64(len(data)) {
+				size = min(size, expected.bytes+1)
+			}
+			if expected.isExact && expected.bytes > size && b.mayPrepay(expected.bytes) {
+				if err := reserveUpTo(expected.bytes); err != nil {
+					return nil, err
+				}
+				size = expected.bytes + 1
 			}
 			data = append(make([]byte, 0, size), data...)
 		}
@@ -81,12 +103,10 @@ func (b *FetchBudget) readAll(ctx context.Context, r io.Reader, sizeHint int64, 
 		if over := b.takeBytes(int64(n), encoded); over != nil {
 			return nil, over
 		}
-		if b.memory != nil && n > 0 {
-			if err := b.memory.Reserve(ctx, int64(n)); err != nil {
-				return nil, err
-			}
-		}
 		data = data[:len(data)+n]
+		if err := reserveUpTo(int64(len(data))); err != nil {
+			return nil, err
+		}
 		if err = endOfBody(ctx, err); err == io.EOF {
 			return data, nil
 		}
@@ -94,6 +114,18 @@ func (b *FetchBudget) readAll(ctx context.Context, r io.Reader, sizeHint int64, 
 			return nil, err
 		}
 	}
+}
+
+// mayPrepay reports whether a body may get its memory before it has arrived. An origin may never send it,
+// so all such bodies of a load together stay within its limit of bytes.
+func (b *FetchBudget) mayPrepay(bytes int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	fits := bytes <= b.f.maxBytes-b.prepaid
+	if fits {
+		b.prepaid += bytes
+	}
+	return fits
 }
 
 // endOfBody replaces io.EOF with the reason why a request has ended. An origin may react to a canceled

@@ -9,8 +9,10 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/andybalholm/brotli"
 	"github.com/klauspost/compress/zstd"
@@ -91,7 +93,9 @@ func (r cancelingReader) Read(p []byte) (int, error) {
 func TestBodyThatEndsAfterItsRequestIsIncomplete(t *testing.T) {
 	f := newFetcher(t, FetchConfig{Origins: []string{"https://origin.test"}})
 	for name, read := range map[string]func(context.Context, io.Reader) ([]byte, error){
-		"fetch": func(ctx context.Context, r io.Reader) ([]byte, error) { return f.Begin().readAll(ctx, r, 0, false) },
+		"fetch": func(ctx context.Context, r io.Reader) ([]byte, error) {
+			return f.Begin().readAll(ctx, r, bodySize{}, false)
+		},
 		"proxy": func(ctx context.Context, r io.Reader) ([]byte, error) {
 			return io.ReadAll(&countedBody{ReadCloser: io.NopCloser(r), ctx: ctx, counts: &f.counts})
 		},
@@ -99,6 +103,42 @@ func TestBodyThatEndsAfterItsRequestIsIncomplete(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		if body, err := read(ctx, cancelingReader{cancel}); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: got %q, %v", name, body, err)
+		}
+	}
+}
+
+// recordedMemory grants every reservation.
+type recordedMemory struct{ total int64 }
+
+func (m *recordedMemory) Reserve(_ context.Context, size int64) error {
+	m.total += size
+	return nil
+}
+
+func TestLargeBodyOfKnownSizeGetsOneReservedBuffer(t *testing.T) {
+	const size = 3 << 20
+	f := newFetcher(t, FetchConfig{MaxBytes: 4 << 20})
+	text, exact := bytes.Repeat([]byte("abc"), size/3), bodySize{bytes: size, isExact: true}
+	var memory recordedMemory
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	body, err := f.BeginReserving(&memory).readAll(t.Context(), bytes.NewReader(text), exact, false)
+	runtime.ReadMemStats(&after)
+	if err != nil || !bytes.Equal(body, text) || memory.total != size {
+		t.Errorf("read %d bytes and reserved %d, with the error %v", len(body), memory.total, err)
+	}
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > size*3/2 {
+		t.Errorf("allocated %d bytes for %d", allocated, size)
+	}
+
+	// An origin announces bodies that it does not send.
+	memory.total = 0
+	budget := f.BeginReserving(&memory)
+	for _, tt := range []struct{ sent, reserved int64 }{{100, 100}, {100 << 10, size}, {100 << 10, 100 << 10}} {
+		earlier := memory.total
+		broken := io.MultiReader(bytes.NewReader(text[:tt.sent]), iotest.ErrReader(io.ErrUnexpectedEOF))
+		if _, err := budget.readAll(t.Context(), broken, exact, false); err != io.ErrUnexpectedEOF || memory.total-earlier != tt.reserved {
+			t.Errorf("%d bytes have reserved %d, with the error %v; want %d", tt.sent, memory.total-earlier, err, tt.reserved)
 		}
 	}
 }

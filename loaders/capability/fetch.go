@@ -250,7 +250,8 @@ type MemoryReserver interface {
 }
 
 // BeginReserving is like Begin, and also reserves response bodies from m as they
-// are read and decoded. The caller releases them when the load ends.
+// are read and decoded, or all at once if they are large and of known size.
+// The caller releases them when the load ends.
 func (f *Fetcher) BeginReserving(m MemoryReserver) *FetchBudget {
 	b := &FetchBudget{f: f, memory: m}
 	if f != nil && len(f.secretNames) > 0 {
@@ -276,6 +277,7 @@ type FetchBudget struct {
 	requests   int   // guarded by mu
 	bytes      int64 // guarded by mu
 	encoded    int64 // guarded by mu; bytes before decompression
+	prepaid    int64 // guarded by mu; see mayPrepay
 }
 
 func (b *FetchBudget) takeRequest() error {
