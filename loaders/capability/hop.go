@@ -41,6 +41,9 @@ var ownHeaders = map[string]bool{
 	"Host": true, "Content-Length": true, "Expect": true, "Http2-Settings": true,
 }
 
+// All requests share these values, so nothing may change a header's values in place.
+var defaultAgent, defaultAccept, defaultCoding = []string{"cocache-loader"}, []string{"*/*"}, []string{"gzip"}
+
 var token = regexp.MustCompile("^[!#$%&'*+.^_`|~0-9A-Za-z-]+$")
 
 // firstHop checks a guest's request.
@@ -157,14 +160,14 @@ func (h *hop) checkHeader(in http.Header) (http.Header, error) {
 		}
 	}
 	if _, ok := out["User-Agent"]; !ok {
-		out.Set("User-Agent", "cocache-loader")
+		out["User-Agent"] = defaultAgent
 	}
 	if _, ok := out["Accept"]; !ok {
-		out.Set("Accept", "*/*")
+		out["Accept"] = defaultAccept
 	}
 	// A range of a compressed body could not be decoded, and HEAD should report the decoded length.
 	if out["Accept-Encoding"] == nil && out["Range"] == nil && h.method != http.MethodHead {
-		out.Set("Accept-Encoding", "gzip")
+		out["Accept-Encoding"] = defaultCoding
 	}
 	return out, nil
 }

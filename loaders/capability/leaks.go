@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/loaders/masking"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -20,7 +21,7 @@ func (f *Fetcher) TrackSecrets(ctx context.Context) context.Context {
 	if f.sharedSentNames != nil || f.knownSecrets().hidden == nil {
 		return ctx
 	}
-	return context.WithValue(ctx, sentNamesKey{f}, new(sync.Map))
+	return lazyctx.WithValue(ctx, sentNamesKey{f}, new(sync.Map))
 }
 
 // sentNames returns the set of secrets that the call has sent, or nil if that is not tracked.

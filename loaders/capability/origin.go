@@ -18,16 +18,14 @@ type origin struct{ scheme, host, port string }
 type origins []origin
 
 func (o origin) String() string {
-	s := o.scheme + "://"
-	if strings.Contains(o.host, ":") {
-		s += "[" + o.host + "]"
-	} else {
-		s += o.host
+	host := o.host
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
 	}
-	if o.port != httpfield.DefaultPort(o.scheme) {
-		s += ":" + o.port
+	if o.port == httpfield.DefaultPort(o.scheme) {
+		return o.scheme + "://" + host
 	}
-	return s
+	return o.scheme + "://" + host + ":" + o.port
 }
 
 func (o origin) address() string { return net.JoinHostPort(o.host, o.port) }

@@ -160,7 +160,11 @@ func (f *Fetcher) expand(ctx context.Context, h *hop) (_ http.Header, sent sentS
 					sent = append(sent, s.sentIn(masking.Field{Name: name, Value: filled, IsHeader: true}))
 				}
 			}
-			out[name] = append(out[name], filled)
+			if len(values) == 1 && filled == v {
+				out[name] = values[:1:1]
+			} else {
+				out[name] = append(out[name], filled)
+			}
 		}
 	}
 	return out, sent, nil

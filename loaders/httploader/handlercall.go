@@ -9,6 +9,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/runtime/caller"
 	"github.com/cocache/cocache/runtime/httpvalue"
 	"github.com/cocache/cocache/runtime/loader"
@@ -22,7 +23,7 @@ func (d *load) callHandler(ctx context.Context, req loader.Request) (*handlerRes
 	asked := caller.Request{Origin: r.site.scheme + r.site.host, Target: r.handlerTarget(), HostIsNamed: r.site.isNamed,
 		Listed: strings.Join(r.site.names, ","), ListIsKnown: r.site.isVisit || r.site.isTrial}
 	ctx = caller.With(ctx, &caller.Caller{Headers: r.site.headers, Request: asked})
-	ctx = context.WithValue(ctx, fillKey{}, nil) // the handler may read the same key in another namespace
+	ctx = lazyctx.WithValue(ctx, fillKey{}, nil) // the handler may read the same key in another namespace
 	result, err := d.handler.Load(ctx, req)
 	value := unsafe.String(unsafe.SliceData(result.Value), len(result.Value))
 	if err != nil || httpvalue.MetaOf(value, result.ContentType).Flags != httpvalue.FlagOfHandler {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/units"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/loader"
 )
 
@@ -31,9 +32,7 @@ func (g *gate) enter(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	select {
-	case g.places <- struct{}{}:
-	case <-ctx.Done():
+	if !wait.Send(ctx, g.places, struct{}{}) {
 		return ctx.Err()
 	}
 	g.mu.Lock()

@@ -83,7 +83,11 @@ func (p *pool) acquire(ctx context.Context, a *attempt) error {
 	a.isolated = a.isolated || a.fullHeap || p.quarantine.contains(a.requests)
 	p.queue = append(p.queue, a)
 	p.dispatch()
+	hasMember := a.member != nil
 	p.mu.Unlock()
+	if hasMember {
+		return nil
+	}
 	var waited <-chan time.Time
 	if len(a.requests) == 1 && a.requests[0].MaxWait > 0 {
 		waited = time.After(a.requests[0].MaxWait)

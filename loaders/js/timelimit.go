@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/loaders/js/worker"
 )
 
@@ -20,14 +21,11 @@ const maxExtensions = maxAttempts - 1
 //
 // A context that is derived from it reports the timeout only through context.Cause.
 type timeLimit struct {
-	context.Context
-	cancel  context.CancelCauseFunc
+	lazyctx.Context
 	loader  *single
 	attempt *attempt
 
-	mu         sync.Mutex // guards the following fields; the pool's mutex is taken first
-	timer      *time.Timer
-	deadline   time.Time
+	mu         sync.Mutex    // guards the following fields; the pool's mutex is taken first
 	waits      int64         // bodyLimiter.waits when the current period began
 	overloads  int           // pool.overloads when it began
 	queued     bool          // the attempt was waiting for buffers when it began
@@ -41,27 +39,29 @@ type timeLimit struct {
 // startLimit begins the first period, which is shorter than the timeout by spent.
 func (l *single) startLimit(ctx context.Context, a *attempt, spent time.Duration) *timeLimit {
 	t, period := &a.limit, l.spec.Timeout-spent
-	t.Context, t.cancel = context.WithCancelCause(ctx)
+	t.Begin(ctx)
 	t.loader, t.attempt = l, a
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.waits, t.overloads, t.deadline = a.bodies.waits, a.overload, time.Now().Add(period)
+	t.waits, t.overloads = a.bodies.waits, a.overload
 	t.memoryWait = a.memoryWait()
 	if a.seat.holder() != nil { // otherwise no worker stops itself
 		t.stops = a.seat.worker.StopCredit()
 	}
-	t.timer = time.AfterFunc(period, t.expire)
+	t.beginPeriod(period)
 	return t
 }
 
-func (t *timeLimit) expire() {
+func (t *timeLimit) beginPeriod(d time.Duration) { t.SetDeadline(time.Now().Add(d), t.endPeriod) }
+
+func (t *timeLimit) endPeriod() {
 	if t.makeUpForPauses() {
 		return
 	}
 	if !t.extend() {
-		t.cancel(context.DeadlineExceeded)
+		t.Cancel(context.DeadlineExceeded)
 	} else if t.loader.extended.Due() {
-		t.loader.spec.Capabilities.Log.WarnContext(t.Context,
+		t.loader.spec.Capabilities.Log.WarnContext(t,
 			"a call continues beyond loader.limits.timeout, because too many calls are reading large responses or computing at once")
 	}
 }
@@ -77,8 +77,7 @@ func (t *timeLimit) makeUpForPauses() bool {
 	if paused == 0 || t.Err() != nil {
 		return false
 	}
-	t.deadline = time.Now().Add(paused)
-	t.timer.Reset(paused)
+	t.beginPeriod(paused)
 	return true
 }
 
@@ -106,17 +105,16 @@ func (t *timeLimit) extend() bool {
 		t.extensions++
 	}
 	t.extended, t.waits, t.overloads = true, l.bodies.waits.Load(), l.pool.overloads
-	t.deadline = time.Now().Add(l.spec.Timeout)
-	t.timer.Reset(l.spec.Timeout)
+	t.beginPeriod(l.spec.Timeout)
 	return true
 }
 
 // stop ends the context.
 func (t *timeLimit) stop() {
-	t.cancel(nil)
+	t.Cancel(nil)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.timer.Stop()
+	t.Close() // under mu, so that no period begins afterward
 }
 
 // overload reports whether the attempt got more time, and whether even that was not enough.
@@ -124,14 +122,4 @@ func (t *timeLimit) overload() (extended, overloaded bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.extended, t.overloaded
-}
-
-// Deadline returns the end of the current period, or the caller's deadline if that is earlier.
-func (t *timeLimit) Deadline() (time.Time, bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if outer, ok := t.Context.Deadline(); ok && outer.Before(t.deadline) {
-		return outer, true
-	}
-	return t.deadline, true
 }

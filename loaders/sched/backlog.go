@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -48,20 +49,27 @@ type shortage struct {
 	err error
 }
 
-// load is one call of Run. It may have several tasks, one after another.
+// load is one call of Run, and its context, which a refusal cancels. It may have several tasks, one after another.
 type load struct {
+	lazyctx.Context
 	account  *Account
 	deadline time.Time // for as long as it is queued
 	limit    time.Time // even if it is running; late enough for an endless loop to reach its timeout first
 	ready    time.Time // when it entered, or last returned from I/O
 	started  time.Time // when it left the line; zero unless it is paced
-	refuse   context.CancelCauseFunc
 	paced    bool
 	isBatch  bool  // a refusal only repeats it
 	task     *Task // the latest; may be nil
 }
 
 type loadKey struct{}
+
+func (l *load) Value(key any) any {
+	if key == (loadKey{}) {
+		return l
+	}
+	return l.Context.Value(key)
+}
 
 // Run calls run, which loads the requests in tasks of the account. It returns loader.ErrNotStarted if the load
 // would be queued for too long to finish before its LeaseEnd, or within timeout if that is later. If that
@@ -76,12 +84,11 @@ func (a *Account) Run(ctx context.Context, requests []loader.Request, timeout ti
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(l.deadline) {
 		l.deadline = deadline
 	}
-	limited, refuse := context.WithCancelCause(context.WithValue(ctx, loadKey{}, l))
-	defer refuse(nil)
-	l.refuse = refuse
+	l.Begin(ctx)
+	defer l.Cancel(nil)
 	if l.enter(now, a.loadOf(ctx) != nil) {
-		err := l.run(limited, maxWait, run)
-		cause := context.Cause(limited)
+		err := l.run(l, maxWait, run)
+		cause := context.Cause(l)
 		if errors.Is(cause, loader.ErrHostResources) { // the loader may have handled a request that this has canceled
 			return cause
 		}
@@ -122,7 +129,7 @@ func RefuseLate(a *Account, margin time.Duration, err error) {
 	a.backlog.shortage = shortage{time.Now(), err}
 	for _, l := range a.backlog.loads {
 		if time.Until(l.deadline) <= margin {
-			l.refuse(err)
+			l.Cancel(err)
 		}
 	}
 }
@@ -231,7 +238,7 @@ func (b *backlog) review(now time.Time) {
 		hasWaited := l.isQueued() && (b.overloaded || now.Sub(l.ready) >= paceWindow)
 		switch {
 		case hasWaited && l.isRefusable() && b.takesTooLong(ahead, l.deadline.Sub(now), queuedLoadShare):
-			l.refuse(loader.ErrNotStarted)
+			l.Cancel(loader.ErrNotStarted)
 			b.overloaded = true
 		case !l.hasPriority():
 		case l.isQueued() || !l.task.since.IsZero():

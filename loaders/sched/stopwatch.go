@@ -11,13 +11,19 @@ import (
 type Stopwatch struct {
 	running bool
 	began   time.Duration
+	beganAt time.Time
 }
+
+// shortStretch is the time up to which a goroutine counts as having run without interruption. That
+// saves a system call, and errs by less than this.
+const shortStretch = 100 * time.Microsecond
 
 // Start starts measuring the calling goroutine, unless the stopwatch is running.
 func (w *Stopwatch) Start() {
 	if !w.running {
 		runtime.LockOSThread()
 		w.running, w.began = true, threadCPUTime()
+		w.beganAt = time.Now()
 	}
 }
 
@@ -29,5 +35,8 @@ func (w *Stopwatch) Stop() time.Duration {
 	}
 	defer runtime.UnlockOSThread()
 	w.running = false
+	if elapsed := time.Since(w.beganAt); 0 < elapsed && elapsed < shortStretch {
+		return elapsed
+	}
 	return threadCPUTime() - w.began
 }

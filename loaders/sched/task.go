@@ -157,7 +157,7 @@ func (t *Task) TakePausedTime() (paused time.Duration) {
 // refuseIfLate is for a task whose time has been extended. No review of the backlog comes while no load completes.
 func (t *Task) refuseIfLate() {
 	if t.load != nil && t.load.isRefusable() && time.Now().After(t.load.limit) {
-		t.load.refuse(loader.ErrNotStarted)
+		t.load.Cancel(loader.ErrNotStarted)
 	}
 }
 

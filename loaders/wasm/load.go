@@ -98,8 +98,9 @@ func (l *single) runInSlot(ctx context.Context, kind abi.Kind, reqs []loader.Req
 		return nil, err
 	}
 	defer l.pool.release(slot)
-	ctx, cancel := slot.interruptible(ctx)
-	defer cancel()
+	interruptible := slot.interruptible(ctx)
+	defer interruptible.Cancel(nil)
+	ctx = interruptible
 	hasState := slot.inst != nil && l.spec.Isolation == Pooled
 	out, full, err := l.attempt(ctx, slot, kind, reqs)
 	if full && hasState && slot.holder.Err() == nil { // what earlier calls have left may be the cause
@@ -305,7 +306,7 @@ func result(c *call, a *abi.Answer) (loader.Result, error) {
 		return response.Result(r, spec.MaxOutput)
 	}
 	if r.Status == loader.Value {
-		r.Value = append(make([]byte, 0, len(a.Body)), a.Body...)
+		r.Value = c.Copy(a.Body)
 	}
 	return r, nil
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/loadmem"
 	"github.com/cocache/cocache/loaders/sched"
 	"github.com/cocache/cocache/runtime/loader"
@@ -88,12 +89,10 @@ func (p *pool) acquire(ctx context.Context) (*slot, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	select {
-	case p.queue <- struct{}{}:
-		defer func() { <-p.queue }()
-	case <-ctx.Done():
+	if !wait.Send(ctx, p.queue, struct{}{}) {
 		return nil, ctx.Err()
 	}
+	defer func() { <-p.queue }()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for !p.closed {
@@ -186,7 +185,7 @@ func (p *pool) release(s *slot) {
 		p.typical += (used - p.typical) / 8
 	}
 	s.call, s.callBytes = nil, 0
-	s.cancel, s.waitedBefore = nil, nil
+	s.ctx, s.waitedBefore = nil, nil
 	if s.inst != nil && s.holder.Err() != nil {
 		s.discard(causeCeiling)
 	}

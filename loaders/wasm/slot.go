@@ -7,6 +7,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/loaders/loadmem"
 	"github.com/cocache/cocache/loaders/wasm/gate"
 	"github.com/cocache/cocache/loaders/wasm/hostcall"
@@ -35,10 +36,10 @@ type slot struct {
 	reserved      int64 // of the pool's shared budget
 	overflow      bool  // runs outside the shared budget
 	idleSince     time.Time
-	held          loadmem.Size       // by holder, for the instance
-	buffers       int64              // held by holder, for the call
-	cancel        context.CancelFunc // ends the call; may be nil
-	waitedBefore  *time.Duration     // by holder, when a response of the call first waited; nil if none has
+	held          loadmem.Size     // by holder, for the instance
+	buffers       int64            // held by holder, for the call
+	ctx           *lazyctx.Context // of the call; may be nil
+	waitedBefore  *time.Duration   // by holder, when a response of the call first waited; nil if none has
 }
 
 var _ hostcall.Resources = (*slot)(nil)
@@ -60,25 +61,23 @@ func (s *slot) clear() {
 }
 
 // interruptible returns the context for the slot's call, which ends if the call is ended for lack of memory.
-func (s *slot) interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
-	if s.holder == nil { // there is no ceiling
-		return ctx, func() {}
-	}
-	ctx, cancel := context.WithCancel(ctx)
+func (s *slot) interruptible(ctx context.Context) *lazyctx.Context {
+	own := new(lazyctx.Context)
+	own.Begin(ctx)
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	s.cancel = cancel
+	s.ctx = own
 	if s.holder.Err() != nil {
-		cancel()
+		own.Cancel(nil)
 	}
-	return ctx, cancel
+	return own
 }
 
 // end stops the slot's call, whose release then closes the instance.
 func (s *slot) end(error) {
 	s.pool.mu.Lock()
-	if s.cancel != nil {
-		s.cancel()
+	if s.ctx != nil {
+		s.ctx.Cancel(nil)
 	}
 	s.pool.mu.Unlock()
 	s.closeIfIdle()
@@ -149,12 +148,11 @@ func (s *slot) Reserve(ctx context.Context, bytes int64) error {
 // charge waits for room in the pool's own budget. It requires pool.mu.
 func (s *slot) charge(ctx context.Context, counter *int64, bytes int64) error {
 	p := s.pool
-	covered := func() bool { return p.cover(s, s.instanceBytes+s.callBytes+bytes) }
-	if !covered() {
+	if !s.cover(bytes) {
 		s.holder.SetBlocked(true)
 		defer s.holder.SetBlocked(false)
 		err := p.waitForMemory(ctx, func(ctx context.Context) error {
-			for !covered() {
+			for !s.cover(bytes) {
 				if err := p.wait(ctx); err != nil {
 					return err
 				}
@@ -168,6 +166,8 @@ func (s *slot) charge(ctx context.Context, counter *int64, bytes int64) error {
 	*counter += bytes
 	return nil
 }
+
+func (s *slot) cover(more int64) bool { return s.pool.cover(s, s.instanceBytes+s.callBytes+more) }
 
 // hold waits for room in the memory of all loaders. It requires pool.mu.
 func (s *slot) hold(ctx context.Context, size loadmem.Size) error {

@@ -31,8 +31,9 @@ func (l *single) try(ctx context.Context) error {
 		return err
 	}
 	defer l.pool.release(slot)
-	ctx, cancel := slot.interruptible(ctx)
-	defer cancel()
+	interruptible := slot.interruptible(ctx)
+	defer interruptible.Cancel(nil)
+	ctx = interruptible
 	c := l.begin(ctx, slot) // without a task, so that a tenant over its share cannot make a reload fail
 	defer c.End()
 	var stopwatch sched.Stopwatch

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/cocache/cocache/internal/recovery"
@@ -114,27 +113,28 @@ func (o *loaded) inputs() *witness.Inputs {
 // its context, so after loads.timeout a timer fails the waiters and releases the tokens.
 func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 	began := time.Now()
-	var expired sync.WaitGroup
-	expired.Add(1)
+	call := c.beginCall(ctx, keysOf(loads))
+	call.expired.Add(1)
 	expire := func() {
-		defer expired.Done()
+		defer call.expired.Done()
 		for _, l := range loads {
 			if l.flight != nil {
 				l.group().Overdue(l.flight)
 			}
 		}
+		call.Expire()
 		c.release(context.WithoutCancel(ctx), loads)
 	}
-	timer := time.AfterFunc(c.policy.Loads.Timeout, expire)
+	call.SetDeadline(began.Add(c.policy.Loads.Timeout), expire)
 
 	outcomes := make([]loaded, len(loads))
 	var err error = errExited // unless the loader returns
 	defer func() {
-		overdue := !timer.Stop()
+		overdue := !call.end()
 		if overdue {
-			expired.Wait()
+			call.expired.Wait()
 		} else if err != nil && time.Since(began) >= c.policy.Loads.Timeout && !errors.As(err, new(*loader.Error)) {
-			overdue = true // the context's deadline fired before the timer
+			overdue = true // the loader noticed its deadline before the timer fired
 			expire()
 		}
 		if !overdue && errors.Is(err, loader.ErrNotStarted) {
@@ -154,18 +154,16 @@ func (c *Cache) callLoader(ctx context.Context, loads []*load) {
 		}
 		c.recordOrigin(loads, err)
 	}()
-	err = c.dispatch(ctx, loads, outcomes)
+	err = c.dispatch(ctx, call, loads, outcomes)
 }
 
 // dispatch chooses the loader method and sets one outcome per load.
-func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) (err error) {
-	l, keys := loads[0], keysOf(loads)
+func (c *Cache) dispatch(ctx context.Context, call *loaderCall, loads []*load, outcomes []loaded) (err error) {
+	l := loads[0]
 	switch {
 	case l.usesLoadAll():
-		return c.guard(ctx, keys, func(ctx context.Context) error {
-			loaderCallOf(ctx).ofBatch = true
-			return c.loadAll(ctx, keys, l.request(), outcomes)
-		})
+		call.ofBatch = true
+		return c.guard(call, func(ctx context.Context) error { return c.loadAll(ctx, call.keys, l.request(), outcomes) })
 	case l.coalesces():
 		window := c.batcher
 		if l.grace.background { // a reader's key must not wait in their queue
@@ -174,7 +172,7 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 		outcomes[0], err = window.Do(l.key, func(keys []string) ([]loaded, error) {
 			l.coalesced = keys
 			all := make([]loaded, len(keys))
-			return all, c.guard(context.WithoutCancel(ctx), keys, func(ctx context.Context) error {
+			return all, c.guardNew(context.WithoutCancel(ctx), keys, func(ctx context.Context) error {
 				if err := l.awaitSlot(ctx); err != nil {
 					return err
 				}
@@ -191,9 +189,9 @@ func (c *Cache) dispatch(ctx context.Context, loads []*load, outcomes []loaded) 
 	if l.previous != nil {
 		req.Previous, req.PreviousContentType = l.previous.Entry.Payload, l.previous.Entry.ContentType
 	}
-	return c.guard(ctx, keys, func(ctx context.Context) (err error) {
-		call := loaderCallOf(ctx)
-		call.load, call.ofBatch, outcomes[0].call = l, l.shared != nil, call
+	call.load, call.ofBatch = l, l.shared != nil
+	outcomes[0].call = call
+	return c.guard(call, func(ctx context.Context) (err error) {
 		if c.http != nil {
 			req.Control = call
 		}
@@ -275,19 +273,36 @@ func limitTags(outcomes []loaded, inherited int) {
 	}
 }
 
-// guard runs call with a loader's context, which ends after loads.timeout or when Close
-// stops waiting. It converts a panic to a loader error.
-func (c *Cache) guard(ctx context.Context, keys []string, call func(context.Context) error) error {
-	running := &loaderCall{cache: c.core, keys: keys, started: flight.Now(), parent: loaderCallOf(ctx)}
+// beginCall returns a loader's context, which also ends when Close stops waiting. The caller must set its deadline, and end it.
+func (c *Cache) beginCall(ctx context.Context, keys []string) *loaderCall {
+	call := &loaderCall{cache: c.core, keys: keys, started: flight.Now(), parent: loaderCallOf(ctx)}
 	if c.tracksInputs(ctx, keys[0]) {
-		running.inputs = new(witness.Inputs)
+		call.inputs = new(witness.Inputs)
 	}
-	ctx = context.WithValue(ctx, loaderCallKey{}, running)
+	call.Begin(ctx)
+	call.shutdown.Follow(&c.loads, func() { call.Cancel(nil) })
+	return call
+}
+
+// end reports whether the call has ended before its timer fired.
+func (call *loaderCall) end() bool {
+	call.shutdown.Cancel(nil)
+	return call.Close()
+}
+
+// guardNew is guard for a new call, of which loads.timeout ends only the context.
+func (c *Cache) guardNew(ctx context.Context, keys []string, run func(context.Context) error) error {
+	call := c.beginCall(ctx, keys)
+	call.SetDeadline(time.Now().Add(c.policy.Loads.Timeout), nil)
+	defer call.end()
+	return c.guard(call, run)
+}
+
+// guard runs the loader of a call. It converts a panic to a loader error.
+func (c *Cache) guard(call *loaderCall, run func(context.Context) error) error {
+	var ctx context.Context = call
 	ctx = caller.With(ctx, nil) // what a caller's loader reads is shared with other callers
-	ctx, cancel := context.WithTimeout(ctx, c.policy.Loads.Timeout)
-	defer cancel()
-	defer context.AfterFunc(c.loads, cancel)()
-	err := recovery.Run(c.log, "loader", func() error { return call(ctx) })
+	err := recovery.Run(c.log, "loader", func() error { return run(ctx) })
 	if panicked, ok := err.(*recovery.Error); ok { // a wrapped one is a failure that the loader has described
 		return loader.Failf("panic: %v", panicked.Value)
 	}

@@ -37,13 +37,13 @@ func (c *core) shutDown(ctx context.Context) error {
 		if running, queued := c.limiter.Usage(); running+queued > 0 {
 			err = fmt.Errorf("close namespace %s: %d loads are still running: %w", c.name, running+queued, ctx.Err())
 		}
-		c.kill()
+		c.loads.Cancel(nil)
 		select {
 		case <-idle:
 		case <-time.After(closeGrace):
 		}
 	}
-	c.kill()
+	c.loads.Cancel(nil)
 	c.tiers.Leave(context.WithoutCancel(ctx))
 	return err
 }

@@ -154,7 +154,7 @@ func (c *Cache) spawn(loads []*load, room budget) {
 	c.tasks.Add(1)
 	go func() {
 		defer c.tasks.Done()
-		stack.Grow()
+		stack.GrowForLoad()
 		c.run(sharedContext(loads), loads, room)
 	}()
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/runtime/caller"
 	"github.com/cocache/cocache/runtime/flight"
 	"github.com/cocache/cocache/runtime/internal/witness"
@@ -138,9 +140,13 @@ func (r *read) markForwardTimeout(err error) error {
 	return err
 }
 
-// loaderCall identifies a running loader call in its context, so that reads made by
+// loaderCall is the context of a running loader call, by which reads made by
 // the loader can be recognized. It is nil outside of a loader.
 type loaderCall struct {
+	lazyctx.Context
+	shutdown lazyctx.Context // follows core.loads
+	expired  sync.WaitGroup  // done when an overdue call has released its tokens
+
 	cache   *core
 	keys    []string
 	started flight.Serial
@@ -153,6 +159,13 @@ type loaderCall struct {
 }
 
 type loaderCallKey struct{}
+
+func (call *loaderCall) Value(key any) any {
+	if key == (loaderCallKey{}) {
+		return call
+	}
+	return call.Context.Value(key)
+}
 
 func loaderCallOf(ctx context.Context) *loaderCall {
 	call, _ := ctx.Value(loaderCallKey{}).(*loaderCall)

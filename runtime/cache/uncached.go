@@ -26,7 +26,7 @@ func (c *Cache) LoadUncached(ctx context.Context, key string) (Lookup, error) {
 	}
 	defer c.limiter.Release()
 	var res loader.Result
-	err := c.guard(ctx, []string{key}, func(ctx context.Context) (err error) {
+	err := c.guardNew(ctx, []string{key}, func(ctx context.Context) (err error) {
 		res, err = c.loader.Load(ctx, loader.Request{Key: key})
 		return err
 	})

@@ -12,6 +12,8 @@ import (
 	"encoding/hex"
 	"net/url"
 	"strings"
+
+	"github.com/cocache/cocache/internal/lazyctx"
 )
 
 // Limits of one route and of one request.
@@ -108,7 +110,7 @@ func With(ctx context.Context, c *Caller) context.Context {
 	if c == From(ctx) {
 		return ctx
 	}
-	return context.WithValue(ctx, contextKey{}, c)
+	return lazyctx.WithValue(ctx, contextKey{}, c)
 }
 
 // WithHeaders returns a context for calling a loader directly, without a cache. Names may be in any case.

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/runtime/stamp"
 )
 
@@ -41,9 +42,8 @@ type Group[R any] struct {
 type Flight[R any] struct {
 	Key    string
 	serial Serial
-	ctx    context.Context         // from Launch on
-	cancel context.CancelCauseFunc // likewise
-	end    *end[R]                 // set under Group.mu, once, by the first who will wait
+	ctx    *lazyctx.Context // from Launch on
+	end    *end[R]          // set under Group.mu, once, by the first who will wait
 
 	stage   stage       // guarded by Group.mu
 	stamp   stamp.Stamp // guarded by Group.mu; set from stamped on
@@ -57,6 +57,7 @@ type end[R any] struct {
 	done   chan struct{} // closed once result is set
 	late   atomic.Bool   // it ran too long
 	result R
+	ctx    lazyctx.Context // the flight's, if it is launched
 }
 
 func (f *Flight[R]) awaitLocked() {
@@ -140,10 +141,11 @@ func (g *Group[R]) Join(key string, noted stamp.Stamp, after Serial) (*Flight[R]
 // Launch makes the flight independent of its leader, who then waits like the others. Its
 // context has the values of ctx, but not its cancellation.
 func (g *Group[R]) Launch(ctx context.Context, f *Flight[R]) {
-	f.ctx, f.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f.awaitLocked()
+	f.ctx = &f.end.ctx
+	f.ctx.BeginDetached(ctx)
 }
 
 // Ask numbers a question that the leader is about to ask, from 1.
@@ -205,7 +207,7 @@ func (g *Group[R]) Leave(f *Flight[R]) {
 		return
 	}
 	g.removeLocked(f)
-	f.cancel(ErrAbandoned)
+	f.ctx.Cancel(ErrAbandoned)
 }
 
 // Overdue takes a flight that runs too long off the register and tells its
@@ -229,8 +231,8 @@ func (g *Group[R]) Finish(f *Flight[R], result R) {
 		f.end.result = result
 		close(f.end.done)
 	}
-	if f.cancel != nil {
-		f.cancel(nil)
+	if f.ctx != nil {
+		f.ctx.Cancel(nil)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/internal/net/rawsocket"
 )
 
@@ -31,6 +32,7 @@ type conn struct {
 	limited  io.LimitedReader // reads socket, and bounds the head of a response
 	in       *bufio.Reader    // reads limited
 	readable func() bool
+	abort    func() // close, bound once instead of for each request
 
 	pooled    bool // it was not opened for its current request
 	idleSince time.Time
@@ -39,6 +41,7 @@ type conn struct {
 func newConn(client *Client, address string, socket net.Conn) *conn {
 	c := &conn{client: client, address: address, socket: socket, limited: io.LimitedReader{R: socket}, readable: rawsocket.ReadableFunc(socket)}
 	c.in = bufio.NewReaderSize(&c.limited, bufferSize)
+	c.abort = c.close
 	return c
 }
 
@@ -50,7 +53,8 @@ func (c *conn) close() { _ = c.socket.Close() } // fails only if it is closed al
 
 // roundTrip passes the connection on to the response's body, or releases or closes it.
 func (c *conn) roundTrip(ctx context.Context, r Request) (*http.Response, error) {
-	b := &body{ctx: ctx, conn: c, stopWatching: context.AfterFunc(ctx, c.close)}
+	b := &body{ctx: ctx, conn: c}
+	b.watch.Follow(ctx, c.abort)
 	resp, err := c.exchange(ctx, r)
 	if err != nil {
 		b.end(false)
@@ -102,14 +106,14 @@ func (c *conn) exchange(ctx context.Context, r Request) (*http.Response, error) 
 
 // body owns a connection until its response ends. Close may interrupt Read.
 type body struct {
-	ctx          context.Context
-	conn         *conn
-	stopWatching func() bool // reports false if the end of ctx closes conn
-	source       io.Reader   // never closed, because that would read the rest
-	keepAlive    bool
-	buffered     bool
-	err          error // of the last Read
-	ended        atomic.Bool
+	ctx       context.Context
+	conn      *conn
+	watch     lazyctx.Context // closes conn when ctx ends
+	source    io.Reader       // never closed, because that would read the rest
+	keepAlive bool
+	buffered  bool
+	err       error // of the last Read
+	ended     atomic.Bool
 }
 
 // IsBuffered reports whether the body of a response is from this package, and has arrived in full.
@@ -143,7 +147,7 @@ func (b *body) end(complete bool) {
 	if b.ended.Swap(true) {
 		return
 	}
-	isOpen := b.stopWatching()
+	isOpen := b.watch.Cancel(nil)
 	if isOpen && complete && b.keepAlive {
 		b.conn.client.release(b.conn)
 	} else {

@@ -57,7 +57,11 @@ func Prepare(r *http.Request) (Request, bool) {
 		}
 	}
 	*buffer = append(head, "\r\n"...)
-	return Request{r, net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), "80")), buffer}, true
+	address := r.URL.Host
+	if r.URL.Port() == "" {
+		address = net.JoinHostPort(r.URL.Hostname(), "80")
+	}
+	return Request{r, address, buffer}, true
 }
 
 // isPlainHost reports whether a host is valid ASCII and has no IPv6 zone.

@@ -9,6 +9,9 @@ import (
 // Date parses an HTTP-date in any letter case (RFC 9110, section 5.6.7, and RFC 9111, section 4.2).
 // Unlike http.ParseTime, it refuses extra spaces, missing digits and other zones than GMT.
 func Date(text string) (time.Time, bool) {
+	if text == "" { // the usual case of a missing header
+		return time.Time{}, false
+	}
 	if len(text) == len(http.TimeFormat) && !strings.Contains(text, "  ") { // no digit can be missing
 		if at, err := time.Parse(http.TimeFormat, text); err == nil {
 			return at, true

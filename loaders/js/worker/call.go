@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/loaders/internal/guestresult"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/loaders/js/worker/wire"
@@ -78,8 +79,7 @@ type queue interface {
 
 // call is the host's record of a call that the worker is running.
 type call struct {
-	ctx       context.Context
-	cancel    context.CancelFunc
+	ctx       lazyctx.Context
 	host      guest.Host
 	outcomes  int // how many the result must have
 	maxOutput int64
@@ -92,7 +92,14 @@ type call struct {
 	bodies      heldBodies
 
 	mu       sync.Mutex
-	requests map[uint64]context.CancelFunc // guarded by mu
+	requests []*request // guarded by mu
+}
+
+// request is a question of the worker that is being answered.
+type request struct {
+	ctx   lazyctx.Context
+	id    uint64
+	reply wire.Reply
 }
 
 // check rejects a result that a correct worker would not send.
@@ -108,13 +115,11 @@ func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Cal
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	active, cancel := context.WithCancel(ctx)
-	c := &call{
-		ctx: active, cancel: cancel, host: h, result: make(chan *wire.Result, 1),
-		slots: make(chan struct{}, maxQuestions), bodySlot: make(chan struct{}, 1), requests: map[uint64]context.CancelFunc{},
-	}
+	c := &call{host: h, result: make(chan *wire.Result, 1), slots: make(chan struct{}, maxQuestions), bodySlot: make(chan struct{}, 1)}
+	ended := make(chan struct{}) // costs less than ctx.Done
+	c.ctx.Follow(ctx, func() { close(ended) })
 	defer c.users.Wait()
-	defer cancel()
+	defer c.ctx.Cancel(nil)
 	if !p.register(s, c, m) {
 		return nil, guest.ErrDisplaced
 	}
@@ -123,7 +128,7 @@ func (p *Process) call(ctx context.Context, s *Script, h guest.Host, m *wire.Cal
 	if !p.send(ctx, m) {
 		return nil, ctx.Err() // the worker would never confirm that this call has stopped
 	}
-	r := p.await(ctx, c)
+	r := p.await(ended, c)
 	switch {
 	case r != nil && sharing != nil:
 		sharing.Charge(r.CPU)
@@ -172,12 +177,12 @@ func (p *Process) unregister(id uint64) {
 	p.killIfDrained()
 }
 
-// await returns the call's result, or nil if ctx or the worker ends first.
-func (p *Process) await(ctx context.Context, c *call) *wire.Result {
+// await returns the call's result, or nil if ended is closed or the worker ends first.
+func (p *Process) await(ended <-chan struct{}, c *call) *wire.Result {
 	select {
 	case r := <-c.result:
 		return r
-	case <-ctx.Done():
+	case <-ended:
 	case <-p.failed:
 	}
 	if len(c.result) > 0 {
@@ -192,7 +197,7 @@ func (p *Process) stop(c *call, id uint64) *wire.Result {
 	ctx, cancel := context.WithTimeout(context.Background(), grace)
 	defer cancel()
 	p.send(ctx, &wire.Stop{CallID: id})
-	r := p.await(ctx, c)
+	r := p.await(ctx.Done(), c)
 	if r == nil {
 		p.drain()
 	}

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -224,6 +225,11 @@ func (p *Process) limit(data, room int64) error {
 func (p *Process) send(ctx context.Context, m wire.Message) bool {
 	select {
 	case p.outbox <- m:
+		return true
+	default: // only a wait is worth what ctx.Done costs
+	}
+	select {
+	case p.outbox <- m:
 	case <-ctx.Done():
 		return false
 	case <-p.failed:
@@ -236,6 +242,9 @@ func (p *Process) write() {
 	for {
 		select {
 		case m := <-p.outbox:
+			if p.isBusy() { // Go runs this goroutine right after the sender, so each message would have its own write
+				runtime.Gosched()
+			}
 			_ = p.conn.SendBatch(m, p.outbox) // receive notices a closed connection
 		case r := <-p.largeValues:
 			size := 2 * int64(len(r.Read.Value)) // with its encoded copy
@@ -246,6 +255,13 @@ func (p *Process) write() {
 			return
 		}
 	}
+}
+
+// isBusy reports whether other calls are likely to have a message soon.
+func (p *Process) isBusy() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.calls) > 2
 }
 
 // kill ends the process without waiting for its end.

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/stack"
@@ -59,7 +60,7 @@ func (p *Process) dispatch(m wire.Message) error {
 		}
 		return deliverOnce(c.result, m)
 	case *wire.Log:
-		c.host.Log(c.ctx, m.Level, loader.Clean(m.Line))
+		c.host.Log(&c.ctx, m.Level, loader.Clean(m.Line))
 	case *wire.Activity:
 		if o, ok := c.host.(guest.Observer); ok {
 			o.Observe(m.Activity)
@@ -119,25 +120,26 @@ func (p *Process) retain(id uint64) *call {
 }
 
 // answer performs a call's request in the background and sends the reply.
-func (p *Process) answer(c *call, slots chan struct{}, request wire.Message, id uint64, perform func(context.Context, *wire.Reply)) {
+func (p *Process) answer(c *call, slots chan struct{}, question wire.Message, id uint64, perform func(context.Context, *wire.Reply)) {
 	slots <- struct{}{} // a worker that keeps to the protocol stays within this limit
-	ctx, cancel := context.WithCancel(c.ctx)
+	q := &request{id: id, reply: wire.Reply{ID: id}}
+	ctx, r := &q.ctx, &q.reply
+	ctx.Begin(&c.ctx)
 	c.mu.Lock()
-	c.requests[id] = cancel
+	c.requests = append(c.requests, q)
 	c.mu.Unlock()
-	size := sizeOf(request)
+	size := sizeOf(question)
 	p.backlog.bytes.Add(size)
 	c.users.Go(func() {
 		defer p.backlog.bytes.Add(-size)
 		stack.Grow()
-		r := &wire.Reply{ID: id}
 		if err := recovery.Run(nil, "request of a script", func() error {
 			perform(ctx, r)
 			return nil
 		}); err != nil {
 			*r = wire.Reply{ID: id, Err: err}
 		}
-		if q, ok := c.host.(queue); ok && q.IsQueued() {
+		if host, ok := c.host.(queue); ok && host.IsQueued() {
 			r.Queued = true
 		}
 		// A canceled request gets no reply, which the script would take for the origin's failure.
@@ -166,8 +168,8 @@ func (p *Process) reply(ctx context.Context, r *wire.Reply) {
 func (c *call) cancelRequest(id uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if cancel := c.requests[id]; cancel != nil {
-		cancel()
-		delete(c.requests, id)
+	if i := slices.IndexFunc(c.requests, func(q *request) bool { return q.id == id }); i >= 0 {
+		c.requests[i].ctx.Cancel(nil)
+		c.requests = slices.Delete(c.requests, i, i+1)
 	}
 }

@@ -145,7 +145,7 @@ func (p *Process) abandon(sharing *Sharing, c *call, id uint64) {
 	})}
 	p.mu.Unlock()
 	p.post(&wire.Stop{CallID: id}) // if that fails, the call becomes overdue
-	c.cancel()
+	c.ctx.Cancel(nil)
 	c.users.Wait() // a result that was being delivered has arrived now
 	if len(c.result) > 0 {
 		p.stopped(id, (<-c.result).CPU)

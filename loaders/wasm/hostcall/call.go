@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/internal/units"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
@@ -60,12 +61,9 @@ type Limit struct{ Name, Value string }
 type Call struct {
 	host *Host
 	// parent is the caller's context.
-	parent   context.Context
-	deadline time.Time
-	// limited also ends at the deadline. It is made when something waits: most
-	// calls never do, and a timer costs more than a small guest.
-	limited   context.Context
-	cancel    context.CancelFunc
+	parent    context.Context
+	deadline  time.Time
+	limited   *lazyctx.Context // also ends at the deadline; nil until something waits
 	fuel      fuel
 	turn      turn
 	budget    *capability.FetchBudget // of all requests, once there is one
@@ -153,7 +151,9 @@ func (c *Call) Value(key any) any {
 // waiting is a context for what the guest waits for. It must not be used once the guest continues.
 func (c *Call) waiting() context.Context {
 	if c.limited == nil {
-		c.limited, c.cancel = context.WithDeadline(c.parent, c.deadline)
+		c.limited = new(lazyctx.Context)
+		c.limited.Begin(c.parent)
+		c.limited.SetDeadline(c.deadline, nil)
 	}
 	return c.limited
 }
@@ -164,8 +164,8 @@ func (c *Call) End() {
 	if c.turn.inBackground {
 		c.resources.SetBlocked(false)
 	}
-	if c.cancel != nil {
-		c.cancel()
+	if c.limited != nil {
+		c.limited.Close()
 	}
 	c.handles.closeAll(c.Err())
 	for _, o := range c.stdio {

@@ -39,6 +39,7 @@ func TestRequestEndsWithItsCall(t *testing.T) {
 		}
 
 		c.startFetch(request, 0)
+		c.sendInBackground() // as the guest's next pause does
 		time.Sleep(time.Second)
 		c.End()
 		if !errors.Is(origin.cause, context.DeadlineExceeded) {

@@ -37,7 +37,11 @@ type body func(c *Call, mem api.Memory, stack []uint64)
 func (b body) Call(ctx context.Context, mod api.Module, stack []uint64) {
 	c := callOf(ctx)
 	c.comeBy()
+	unsent := c.handles.unsent
 	b(c, mod.Memory(), stack)
+	if unsent == c.handles.unsent { // the guest goes on without waiting for it
+		c.sendInBackground()
+	}
 }
 
 // i32s is the body of a function that takes and answers i32 only.

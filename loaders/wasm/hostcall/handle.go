@@ -3,7 +3,6 @@ package hostcall
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
@@ -34,11 +34,13 @@ const (
 // handle is something that a guest reads: the response of a fetch, or another
 // namespace's value.
 type handle struct {
-	cancel   context.CancelCauseFunc
-	done     chan struct{} // closed when the fields below are set
+	request  capability.FetchRequest // until it is sent
+	ctx      *lazyctx.Context        // of a request in the background; otherwise nil
+	done     chan struct{}           // closed when the fields below are set; nil until the request is sent
 	info     string
 	trailers string
 	details  string
+	body     []byte // of a response, until all of it has been read
 	rest     []byte // what read has not given away yet
 	err      error
 	logged   bool  // err is in the log
@@ -49,10 +51,18 @@ type handle struct {
 // handles are those of one call, which dies with them.
 type handles struct {
 	open    map[int32]*handle
+	unsent  *handle // see startFetch; may be nil
+	spare   []byte  // see Copy
 	running sync.WaitGroup
 	unread  int64  // the sum of the handles' unread
 	wakeup  signal // ends the guest's sleep; see wakeups
 }
+
+var alreadyDone = func() chan struct{} {
+	done := make(chan struct{})
+	close(done)
+	return done
+}()
 
 // signal keeps one message until it is received.
 type signal chan struct{}
@@ -98,9 +108,30 @@ func (h *handle) isDone() bool {
 	}
 }
 
+func (h *handle) cancel(cause error) {
+	if h.ctx != nil {
+		h.ctx.Cancel(cause)
+	}
+}
+
 func (h *handles) dropData(x *handle) {
+	if cap(x.body) > cap(h.spare) {
+		h.spare = x.body[:0]
+	}
 	h.unread -= x.unread
+	x.body = nil
 	x.rest, x.unread = nil, 0
+}
+
+// Copy copies a result out of the guest's memory. If that is about as large as a response that the guest has read,
+// it takes the response's buffer.
+func (c *Call) Copy(result []byte) []byte {
+	buffer := c.handles.spare
+	if unused := cap(buffer) - len(result); buffer == nil || unused < 0 || unused > len(result)/8 {
+		return append(make([]byte, 0, len(result)), result...)
+	}
+	c.handles.spare = nil
+	return append(buffer, result...)
 }
 
 // closeAll ends the fetches that run and waits for them.
@@ -147,21 +178,52 @@ func hostFetchWith(c *Call, mem api.Memory, a []uint32) int32 {
 	return c.startFetch(req, size)
 }
 
+// startFetch leaves the request unsent until the guest next calls its host or pauses. Most guests then wait for the
+// response, and their own goroutine makes the request. Anything else starts it in the background.
 func (c *Call) startFetch(req capability.FetchRequest, reserved int64) int32 {
-	budget := c.requests()
-	wakeup := c.handles.wakeups()
-	ctx, cancel := context.WithCancelCause(c.parent) // End stops it, because the call's deadline can move
-	x := &handle{cancel: cancel, done: make(chan struct{}), reserved: reserved}
+	c.sendInBackground()
+	c.requests() // the guest has used a capability, even if it ends first
+	c.handles.unsent = &handle{request: req, reserved: reserved}
+	return c.addHandle(c.handles.unsent)
+}
+
+// sendInBackground starts the unsent request, if there is one. It must precede every wait of the guest.
+func (c *Call) sendInBackground() {
+	h := c.handles.unsent
+	if h == nil {
+		return
+	}
+	c.handles.unsent = nil
+	budget, wakeup := c.requests(), c.handles.wakeups()
+	h.ctx, h.done = new(lazyctx.Context), make(chan struct{})
+	h.ctx.Begin(c.parent) // End stops it, because the call's deadline can move
 	c.handles.running.Go(func() {
 		defer wakeup.send()
-		defer close(x.done)
-		resp, err := recovery.Result("request of a module", func() (capability.FetchResponse, error) { return budget.Do(ctx, req) })
-		x.info, x.rest, x.err = fetchInfo(resp), resp.Body, err
-		x.trailers = headerLines(resp.Trailer)
-		x.details = "status-text: " + resp.StatusText + "\nproto: " + resp.Proto +
-			"\nuncompressed: " + strconv.FormatBool(resp.Uncompressed) + "\n"
+		defer close(h.done)
+		h.send(h.ctx, budget)
 	})
-	return c.addHandle(x)
+}
+
+// sendAndWait makes the unsent request on the guest's goroutine, and stops the guest if the call ends first.
+func (c *Call) sendAndWait() {
+	h := c.handles.unsent
+	c.handles.unsent, h.done = nil, alreadyDone
+	c.startWaiting("fetch")
+	defer c.stopWaiting()
+	h.send(c.waiting(), c.requests())
+	if c.Err() != nil {
+		panic(errOver)
+	}
+	c.turn.countWait()
+}
+
+func (h *handle) send(ctx context.Context, budget *capability.FetchBudget) {
+	resp, err := recovery.Result("request of a module", func() (capability.FetchResponse, error) { return budget.Do(ctx, h.request) })
+	h.request, h.err = capability.FetchRequest{}, err
+	h.body, h.rest = resp.Body, resp.Body
+	h.info, h.trailers = fetchInfo(resp), string(appendHeaderLines(nil, resp.Trailer))
+	h.details = "status-text: " + resp.StatusText + "\nproto: " + resp.Proto +
+		"\nuncompressed: " + strconv.FormatBool(resp.Uncompressed) + "\n"
 }
 
 // parseFetch reads `METHOD SP url LF (name: value LF)* LF body`.
@@ -193,19 +255,25 @@ func parseFetch(s string) (r capability.FetchRequest, ok bool) {
 // fetchInfo writes `STATUS SP final-URL LF (name: value LF)*`. The host's HTTP
 // client has refused line breaks in names and values.
 func fetchInfo(r capability.FetchResponse) string {
-	return strconv.Itoa(r.Status) + " " + r.URL + "\n" + headerLines(r.Header)
+	b := strconv.AppendInt(make([]byte, 0, 1<<10), int64(r.Status), 10)
+	b = append(append(append(b, ' '), r.URL...), '\n')
+	return string(appendHeaderLines(b, r.Header))
 }
 
-func headerLines(h http.Header) string {
-	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(h)) {
+func appendHeaderLines(b []byte, h http.Header) []byte {
+	names := make([]string, 0, 32)
+	for name := range h {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
 		for _, v := range h[name] {
 			for _, part := range [...]string{name, ": ", v, "\n"} {
-				b.WriteString(part)
+				b = append(b, part...)
 			}
 		}
 	}
-	return b.String()
+	return b
 }
 
 // hostGet reads another namespace's value. It waits, since the answer says
@@ -237,9 +305,7 @@ func hostGet(c *Call, mem api.Memory, a []uint32) int32 {
 	size := int64(len(v.Value))
 	c.reserve(size)
 	c.handles.unread += size
-	done := make(chan struct{})
-	close(done)
-	return c.addHandle(&handle{cancel: func(error) {}, done: done, info: getInfo(v), rest: []byte(v.Value), reserved: size, unread: size})
+	return c.addHandle(&handle{done: alreadyDone, info: getInfo(v), rest: []byte(v.Value), reserved: size, unread: size})
 }
 
 func getInfo(v capability.Read) string {
@@ -255,6 +321,9 @@ func (c *Call) wait(id uint32) (*handle, int32) {
 	h, ok := c.handles.open[int32(id)]
 	if !ok {
 		return nil, abi.ErrBadArgument
+	}
+	if h == c.handles.unsent {
+		c.sendAndWait()
 	}
 	await(c, "fetch", h.done)
 	if h.err == nil {
@@ -313,6 +382,7 @@ func hostClose(c *Call, _ api.Memory, a []uint32) int32 {
 	if !ok {
 		return abi.ErrBadArgument
 	}
+	c.sendInBackground()
 	h.cancel(nil)
 	await(c, "fetch", h.done) // or the work of abandoned requests would count as waiting for the CPU
 	c.resources.Release(h.reserved)

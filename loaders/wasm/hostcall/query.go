@@ -44,9 +44,7 @@ func hostQuery(c *Call, mem api.Memory, a []uint32) int32 {
 		c.noteLimit(failure)
 		result, reserved = encodeFailure(failure), 0
 	}
-	done := make(chan struct{})
-	close(done)
-	return c.addHandle(&handle{cancel: func(error) {}, done: done, rest: result, reserved: reserved})
+	return c.addHandle(&handle{done: alreadyDone, rest: result, reserved: reserved})
 }
 
 func encodeFailure(e *loader.Error) []byte {

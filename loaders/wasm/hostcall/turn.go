@@ -77,6 +77,7 @@ func (t *turn) end() {
 
 // startWaiting reports that the guest waits for I/O or a timer, which a timeout then names.
 func (c *Call) startWaiting(what string) {
+	c.sendInBackground()
 	c.waitingFor = what
 	c.reportBlocked(true)
 	c.turn.block()
@@ -99,6 +100,7 @@ func (c *Call) reportBlocked(blocked bool) {
 // AwaitShared calls wait, which waits for something that the loader's other calls are using, such as memory.
 // That does not count as the call's time. Only the guest's goroutine may call it.
 func (c *Call) AwaitShared(wait func(context.Context) error) error {
+	c.sendInBackground()
 	c.turn.block()
 	defer c.extend(time.Now())
 	return wait(c.parent)
@@ -108,7 +110,7 @@ func (c *Call) AwaitShared(wait func(context.Context) error) error {
 func (c *Call) extend(since time.Time) {
 	c.setDeadline(c.deadline.Add(time.Since(since)))
 	if c.limited != nil {
-		c.cancel()
+		c.limited.Close()
 		c.limited = nil
 	}
 }
@@ -119,6 +121,7 @@ func (c *Call) giveWay() {
 	if t.unblock(); time.Since(t.began) < sched.TurnLength {
 		return
 	}
+	c.sendInBackground()
 	t.charge()
 	if !t.inBackground && !t.task.HasPriority() {
 		c.reportBlocked(true)

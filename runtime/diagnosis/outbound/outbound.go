@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/runtime/diagnosis/cause"
 )
 
@@ -79,7 +80,7 @@ type callKey struct{}
 // Track returns a context whose requests belong to a new Call. recorder may be nil.
 func Track(ctx context.Context, recorder Recorder) (context.Context, *Call) {
 	c := &Call{recorder: recorder, ctx: ctx}
-	return context.WithValue(ctx, callKey{}, c), c
+	return lazyctx.WithValue(ctx, callKey{}, c), c
 }
 
 // Request is a request of a Call.

@@ -24,7 +24,7 @@ func mediaTypeOf(contentType string) string {
 	name, _, _ := strings.Cut(contentType, ";")
 	switch name = strings.ToLower(strings.TrimSpace(name)); {
 	case slices.Contains(knownTypes, name):
-		return strings.Clone(name) // which is kept, unlike the rest of the header
+		return knownTypes[slices.Index(knownTypes, name)] // name would keep the whole header in memory
 	case name == "":
 		return "no content type"
 	case strings.HasSuffix(name, "+json"):

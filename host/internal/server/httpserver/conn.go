@@ -141,11 +141,7 @@ func (c *conn) handle(r *http.Request) (reusable bool) {
 		if p := recover(); p != nil && p != http.ErrAbortHandler {
 			c.server.standard.ErrorLog.Printf("http: panic serving %s: %v\n%s", c.remoteAddr, p, debug.Stack())
 		}
-		awaited := ctx.end()
-		if awaited {
-			c.idleSince = time.Time{} // the context may have watched the connection
-		}
-		if awaited && !c.released { // work that the request has waited for may outlast it
+		if awaited := ctx.end(); awaited && !c.released { // work that the request has waited for may outlast it
 			c.head = new(requestHead)
 		}
 		c.released = false

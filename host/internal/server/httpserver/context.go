@@ -122,6 +122,7 @@ func (c *requestContext) end() (awaited bool) {
 	if watching := c.cancel(); watching != nil {
 		_ = c.conn.socket.SetReadDeadline(time.Unix(1, 0)) // if it is closed, the read ends anyway
 		<-watching
+		c.conn.idleSince = time.Time{}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/cocache/cocache/host/internal/api/problem"
+	"github.com/cocache/cocache/internal/lazyctx"
 	"github.com/cocache/cocache/loaders/masking"
 	"github.com/cocache/cocache/runtime/diagnosis/keystats"
 	"github.com/cocache/cocache/runtime/diagnosis/outbound"
@@ -26,7 +27,7 @@ func WithRequestID(ctx context.Context, id string) context.Context {
 
 // WithKey labels the log lines of one loader call. The key is empty for a batch.
 func WithKey(ctx context.Context, key string) context.Context {
-	return context.WithValue(ctx, cacheKeyKey{}, key)
+	return lazyctx.WithValue(ctx, cacheKeyKey{}, key)
 }
 
 type mutedKey struct{}

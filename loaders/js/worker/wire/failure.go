@@ -32,12 +32,13 @@ type failure struct {
 }
 
 func takeApart(err error) failure {
+	if err == nil { // before the variables, which are allocated
+		return failure{}
+	}
 	var ofTenant *loader.Error
 	var syntax *guest.SyntaxError
 	var network *capability.NetworkError
 	switch {
-	case err == nil:
-		return failure{}
 	case errors.As(err, &ofTenant):
 		return failure{sort: ofLoader, loader: *ofTenant}
 	case errors.As(err, &syntax):

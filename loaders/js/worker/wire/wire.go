@@ -47,6 +47,11 @@ type Conn struct {
 	in *bufio.Reader
 	to io.Writer
 
+	// These would otherwise be allocated for each message.
+	header [headerSize]byte
+	reader coder
+	writer coder // guarded by mu
+
 	mu     sync.Mutex
 	out    []byte // guarded by mu; messages that are not written yet
 	broken bool   // guarded by mu; a message may have been sent in part
@@ -105,8 +110,10 @@ func (c *Conn) SendBatch(first Message, more <-chan Message) error {
 // encode appends a message to the buffer.
 func (c *Conn) encode(m Message, most int) error {
 	start := len(c.out)
-	w := coder{out: append(c.out, byte(kindOf(m)), 0, 0, 0, 0)}
-	m.code(&w)
+	w := &c.writer
+	*w = coder{out: append(c.out, byte(kindOf(m)), 0, 0, 0, 0)}
+	defer func() { w.out = nil }()
+	m.code(w)
 	size := len(w.out) - start - headerSize
 	if size > most {
 		return loader.Exceededf("the request is %d bytes long; the limit is %d", size, most)
@@ -142,8 +149,8 @@ func (c *Conn) Receive() (Message, error) { return c.ReceiveWithin(unlimited) }
 // ReceiveWithin reads the next message of a worker. It is ErrMessage, wrapped,
 // when it goes beyond the limits.
 func (c *Conn) ReceiveWithin(l Limits) (Message, error) {
-	var header [headerSize]byte
-	if _, err := io.ReadFull(c.in, header[:]); err != nil {
+	header := c.header[:]
+	if _, err := io.ReadFull(c.in, header); err != nil {
 		return nil, fmt.Errorf("receive message: %w", err)
 	}
 	size := int64(binary.LittleEndian.Uint32(header[1:]))
@@ -155,8 +162,10 @@ func (c *Conn) ReceiveWithin(l Limits) (Message, error) {
 	if _, err := io.ReadFull(c.in, body); err != nil {
 		return nil, fmt.Errorf("receive message: %w", err)
 	}
-	r := coder{in: body, reading: true, items: l.Items}
-	m.code(&r)
+	r := &c.reader
+	*r = coder{in: body, reading: true, items: l.Items}
+	defer func() { r.in = nil }()
+	m.code(r)
 	if r.broken || len(r.in) > 0 {
 		return nil, fmt.Errorf("%w: invalid fields for kind %d", ErrMessage, header[0])
 	}
