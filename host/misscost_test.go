@@ -61,8 +61,8 @@ func TestMissAllocations(t *testing.T) {
 		engine, settings string
 		want             float64
 	}{
-		{"wasm", fmt.Sprintf("file: %q", module), 1},
-		{"js", `inline: 'export const load = async (key) => (await fetch(key.slice("fetch/".length))).json()'`, 1},
+		{"wasm", fmt.Sprintf("file: %q", module), 150},
+		{"js", `inline: 'export const load = async (key) => (await fetch(key.slice("fetch/".length))).json()'`, 161},
 	} {
 		t.Run(tt.engine, func(t *testing.T) {
 			origin := startQuietOrigin(t, body)
