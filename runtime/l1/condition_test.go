@@ -287,6 +287,14 @@ var setBehaviours = []behaviour{
 			}
 		}
 	}},
+	{"a key that is no set has no answer about members", func(w *world) {
+		if err := w.a.PutAll(ctx, []KeyFill{{Key: "k", Fill: Fill{State: entry.Value, TTL: time.Hour}}})[0]; err != nil {
+			w.Fatal(err)
+		}
+		if found, err := (Sets{Namespace: w.a}).ContainsEach(ctx, "k", []string{"a", "b"}); !classify(err).WrongType {
+			w.Errorf("answers %v, %v", found, err)
+		}
+	}},
 	{"a big set is not copied", func(w *world) {
 		sets := Sets{Namespace: w.a}
 		if _, _, err := sets.Add(ctx, "k", texts(0, WholeSet+1), time.Hour, 1e6); err != nil {

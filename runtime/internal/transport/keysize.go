@@ -152,11 +152,12 @@ func SetSizes(ctx context.Context, client *Client, names []string) ([]int64, err
 	return numbers(ctx, client, queries)
 }
 
-// HasMembers reports for each text whether the set has it. SMISMEMBER would need another ACL rule.
+// HasMembers reports for each text whether the set has it, and fails if the key has another type.
+// SMISMEMBER would need another ACL rule.
 func HasMembers(ctx context.Context, client *Client, name string, list []string) ([]bool, error) {
 	queries := make([]numberQuery, len(list))
 	for i, member := range list {
-		queries[i] = numberQuery{op: "sismember", key: name, member: member}
+		queries[i] = numberQuery{op: "sismember", key: name, member: member, needsType: true}
 	}
 	replies, err := numbers(ctx, client, queries)
 	has := make([]bool, len(replies))
@@ -167,7 +168,10 @@ func HasMembers(ctx context.Context, client *Client, name string, list []string)
 }
 
 // numberQuery is a STRLEN, SCARD or SISMEMBER command.
-type numberQuery struct{ op, key, member string }
+type numberQuery struct {
+	op, key, member string
+	needsType       bool // a key of another type is an error, instead of the result wrongType
+}
 
 func (q numberQuery) Op() string     { return q.op }
 func (q numberQuery) Key() string    { return q.key }
@@ -209,7 +213,8 @@ func sendNumberQueries(ctx context.Context, conn *Conn, queries []numberQuery) (
 	}
 	results, errs := make([]int64, len(queries)), make([]error, len(queries))
 	for i, reply := range conn.DoMulti(ctx, commands...) {
-		if results[i], errs[i] = reply.AsInt64(); ClassOf(errs[i]).WrongType {
+		results[i], errs[i] = reply.AsInt64()
+		if !queries[i].needsType && ClassOf(errs[i]).WrongType {
 			results[i], errs[i] = wrongType, nil
 		}
 	}

@@ -44,7 +44,7 @@ func (in *setCommand) do(ctx context.Context, c *client, key string) (answer, er
 	case look:
 		return readSet(s.Read(ctx, key, l1.Ask{}))
 	case contains:
-		return found(s.Contains(ctx, key, in.members))
+		return found(s.ContainsEach(ctx, key, list))
 	case add:
 		count, full, err := s.Add(ctx, key, list, in.life, most)
 		if full {
@@ -76,10 +76,10 @@ func readSet(r l1.Reading, err error) (answer, error) {
 	return has(strings.Join(packed.Slice(0, packed.Len()), "")), nil
 }
 
-func found(is bool, err error) (answer, error) {
+func found(each []bool, err error) (answer, error) {
 	var failed *l1.Error
 	if errors.As(err, &failed) && failed.Answered() { // WRONGTYPE
 		return answer{tag: "no set"}, nil
 	}
-	return there(is), err
+	return there(err == nil && each[0]), err
 }
