@@ -2,6 +2,7 @@ package registry
 
 import (
 	"fmt"
+	"runtime/metrics"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -43,6 +44,44 @@ func TestShortageClosesTheLeastRecentlyUsed(t *testing.T) {
 			f.Errorf("the closed tenant has state; released: %v", f.catalog.released)
 		}
 	})
+}
+
+// Closed namespaces count as used until a garbage collection, and an idle service starts none.
+func TestClosingMuchIsFollowedByOneCollection(t *testing.T) {
+	forced := func() uint64 {
+		sample := []metrics.Sample{{Name: "/gc/cycles/forced:gc-cycles"}}
+		metrics.Read(sample)
+		return sample[0].Value.Uint64()
+	}
+	const open = 10
+	for excess, want := range map[int64]uint64{1: 0, 3: 1} {
+		withTenants(t, func(f tenantFixture) {
+			var namespaces []string
+			for n := range open {
+				namespaces = append(namespaces, fmt.Sprintf("n%d: {}", n))
+			}
+			f.define("shop", namespaces...)
+			for n := range open {
+				f.read(fmt.Sprint("shop/n", n), "k")
+			}
+			before := forced()
+			v := evictor{tenants: &f.tenants, log: f.opts.Log, memory: func() memory.Usage {
+				now := memory.Usage{Collections: forced() - before, Limit: 3 * collectShare * namespaceBytes / 2}
+				if now.Collections == 0 {
+					now.Shortage = excess * namespaceBytes
+				}
+				return now
+			}}
+			time.Sleep(minIdle)
+			for range 4 {
+				v.round()
+				synctest.Wait()
+			}
+			if closed, collections := open-f.tenants.open.Load(), forced()-before; closed != excess || collections != want {
+				f.Errorf("%d too many: %d were closed, with %d collections; want %d", excess, closed, collections, want)
+			}
+		})
+	}
 }
 
 func TestShortageSparesWhatIsInUse(t *testing.T) {
