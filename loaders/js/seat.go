@@ -256,7 +256,11 @@ func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) err
 	claim.Remove()
 	w.memory.Measure()
 	if w.memory != nil {
-		p.OnGrowth(w.memory.Resume)
+		p.OnGrowth(func() {
+			if since, waits := w.memory.Resume(); waits {
+				p.EndStopAt(since) // from then on, the time counts as the holder's wait
+			}
+		})
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

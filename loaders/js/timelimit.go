@@ -72,8 +72,11 @@ func (t *timeLimit) makeUpForPauses() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	memoryWait := t.attempt.memoryWait()
-	paused += memoryWait - t.memoryWait + t.stops.Take()
+	paused += memoryWait - t.memoryWait
 	t.memoryWait = memoryWait
+	if paused == 0 { // only now, or a stopped worker would get advances during its wait for memory
+		paused = t.stops.Take()
+	}
 	if paused == 0 || t.Err() != nil {
 		return false
 	}

@@ -16,8 +16,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"github.com/cocache/cocache/loaders/sched"
 )
 
 const (
@@ -26,8 +24,6 @@ const (
 	patience = time.Second
 	// smallLoad is enough for a worker with a small script. Loaders' share is never less.
 	smallLoad = 16 << 20
-	// refusalInterval is how often the late loads of waiting loaders are refused.
-	refusalInterval = 100 * time.Millisecond
 )
 
 // leader is the holder that may use the reserve, until its calls have ended.
@@ -38,9 +34,11 @@ type leader struct {
 	spared time.Time // see round.reprieve
 }
 
+func (h *Holder) mayLead() bool { return h.requests == nil && h.isActive() && !h.blocked.Load() }
+
 // isLeader requires mu.
 func (b *Budget) isLeader(h *Holder) bool {
-	return b.leader.holder == h && h.isBusy() && h.periods.Load() == b.leader.period && !h.blocked.Load() && h.Err() == nil
+	return b.leader.holder == h && h.mayLead() && h.periods.Load() == b.leader.period
 }
 
 // hasRoom reports whether a holder may grow without regard to other holders. It requires mu.
@@ -111,12 +109,12 @@ func (b *Budget) decide() []func() {
 	b.isBlocked = len(b.waiters) > 0 || level == Exhausted
 	for h := range b.processes {
 		// A shared worker would otherwise take a step in each round. An idle one must run in order to close.
-		if h.stopped && level == Exhausted && h.options.Shared && h.isBusy() && time.Since(h.stoppedAt) < patience {
+		if level == Exhausted && h.options.Shared && h.isBusy() && time.Since(h.stoppedAt) < patience {
 			continue
 		}
 		// A process that was ended stays paused until it is gone.
-		if paused := h.waits.isRunning(); (paused != h.paused || h.stopped) && h.Err() == nil {
-			h.paused, h.stopped = paused, false
+		if paused := h.waits.isRunning(); (paused != h.paused || !h.stoppedAt.IsZero()) && h.Err() == nil {
+			h.paused, h.stoppedAt = paused, time.Time{}
 			r.actions = append(r.actions, func() { h.options.Pause(paused) })
 		}
 	}
@@ -128,46 +126,6 @@ func (b *Budget) decide() []func() {
 // isHopeless reports whether a waiter wants more than it could have alone.
 func (r *round) isHopeless(w *waiter) bool { return r.fixed()+w.wanted() > r.ceiling.Bytes }
 
-// expire refuses the waiters that have waited for too long. A hopeless one gets a moment, in which the host may close modules.
-func (r *round) expire() {
-	now := time.Now()
-	var ended []*Holder
-	for _, w := range r.waiters {
-		waited := now.Sub(w.since)
-		switch isLate := waited >= maxWait || r.isHopeless(w) && (waited >= patience || w.wanted() > r.ceiling.Bytes); {
-		case isLate && w.holder.requests != nil:
-			w.err = r.ceiling.Err
-			r.warn()
-		case isLate || w.holder.Err() != nil:
-			ended = append(ended, w.holder)
-		}
-	}
-	for _, h := range ended {
-		r.end(h)
-	}
-	r.dropWaiters(func(w *waiter) bool { return w.err != nil })
-}
-
-// refuseLate ends the loads of waiting loaders that have outlasted their leases, or are about to time out. A timeout
-// would count as the loader's fault.
-func (r *round) refuseLate() {
-	if time.Since(r.refused) < refusalInterval {
-		return
-	}
-	r.refused = time.Now()
-	accounts, err := map[*sched.Account]bool{}, r.ceiling.Err
-	for _, w := range r.waiters {
-		if w.holder.requests != nil {
-			continue
-		}
-		_, waited := w.holder.waits.read()
-		if account := w.holder.options.Account; waited >= refusalInterval && !accounts[account] {
-			accounts[account] = true
-			r.actions = append(r.actions, func() { sched.RefuseLate(account, 2*refusalInterval, err) })
-		}
-	}
-}
-
 func (r *round) survey() {
 	r.owned = map[owner]int64{}
 	r.freeing = r.reclaimable()
@@ -177,7 +135,7 @@ func (r *round) survey() {
 		switch {
 		case h.options.Plugin, h.requests != nil && size <= freeBytes && !waits:
 			continue
-		case !h.isBusy() || h.Err() != nil || h.yields && !waits:
+		case h.isLeaving():
 			r.freeing += size
 			continue
 		case h.requests != nil, waits:
@@ -203,10 +161,7 @@ func (r *round) survey() {
 // appoint chooses the largest holder that is growing, because it is probably the closest to its end. One whose request
 // needs another holder to finish comes last.
 func (r *round) appoint() {
-	isGrowing := func(h *Holder) bool {
-		mayLead := h.requests == nil && h.isBusy() && h.Err() == nil && !h.blocked.Load()
-		return mayLead && (h.waits.isRunning() || time.Since(h.grew) < patience)
-	}
+	isGrowing := func(h *Holder) bool { return h.mayLead() && (h.waits.isRunning() || time.Since(h.grew) < patience) }
 	if h := r.leader.holder; h != nil && r.isLeader(h) && isGrowing(h) {
 		return
 	}
@@ -265,8 +220,7 @@ func (r *round) serve() (shortfall int64) {
 		case r.isHopeless(w):
 			continue
 		case w.isNew && !isWithinShare && r.isOverrun() && seen[h] > fewWaiters:
-			w.err = r.ceiling.Err
-			r.warn()
+			r.refuse(w)
 			continue
 		case isWithinShare && waited >= patience:
 			limit = ceiling
@@ -311,111 +265,4 @@ func (r *round) grant(w *waiter) {
 	h.add(w.size) // a process keeps this until its next measurement
 	h.allowed, h.grew = h.size.Mapped, time.Now()
 	r.running += h.size.total()
-}
-
-// makeRoom frees holders until a shortfall is covered.
-func (r *round) makeRoom(shortfall int64) {
-	for freed := r.freeing + r.brief; freed < shortfall; {
-		victim := r.largest()
-		if victim == nil || r.reprieve(victim) {
-			return
-		}
-		areAllSmall := r.owned[victim.owner] <= smallLoad && r.excess() < r.ceiling.Reserve/4
-		if oldest := r.oldestWorker(); areAllSmall && oldest != nil {
-			victim, oldest.yields = oldest, true
-			r.actions = append(r.actions, oldest.options.Yield)
-		} else {
-			r.end(victim)
-		}
-		r.owned[victim.owner] -= victim.size.total()
-		freed += victim.size.total()
-	}
-}
-
-// reprieve reports whether to spare a holder because it is the leader. The host may yet close modules for it, so it gets
-// one period of patience. Only memory that is really taken rules that out, and not a reservation or an estimate.
-func (r *round) reprieve(h *Holder) bool {
-	if h != r.leader.holder {
-		return false
-	}
-	r.leader.spared = cmp.Or(r.leader.spared, time.Now())
-	taken, most := r.outside()+r.held.Mapped+r.usage.Runtime, r.ceiling.Bytes
-	if h.waits.isRunning() { // it takes no more
-		most += r.ceiling.Reserve / 4
-	}
-	_, waited := h.waits.read()
-	return max(waited, time.Since(r.leader.spared)) < patience && taken <= most
-}
-
-// largest returns the holder to end, or nil. Of an owner's holders, the leader goes last. A small load that is running
-// goes after all others, because it may need nothing more.
-func (r *round) largest() (victim *Holder) {
-	rank := func(h *Holder) int64 {
-		if h == r.leader.holder {
-			return 0
-		}
-		return h.size.total()
-	}
-	owned := func(h *Holder) int64 {
-		owned := r.owned[h.owner]
-		if owned <= smallLoad && !h.waits.isRunning() {
-			return owned - smallLoad
-		}
-		return owned
-	}
-	for h := range r.holders {
-		if !h.isBusy() || h.Err() != nil || h.options.End == nil || h.size == (Size{}) || h.yields && !h.waits.isRunning() {
-			continue
-		}
-		if victim == nil || cmp.Or(cmp.Compare(owned(h), owned(victim)), cmp.Compare(rank(h), rank(victim))) > 0 {
-			victim = h
-		}
-	}
-	return victim
-}
-
-// oldestWorker returns the running holder whose turn is over, or nil.
-func (r *round) oldestWorker() (oldest *Holder) {
-	for h := range r.holders {
-		canYield := h.options.Yield != nil && !h.yields && h.isBusy() && h.Err() == nil && !h.waits.isRunning()
-		if canYield && (oldest == nil || h.added < oldest.added) {
-			oldest = h
-		}
-	}
-	return oldest
-}
-
-func (r *round) end(h *Holder) {
-	err := r.ceiling.Err
-	if h.ended.CompareAndSwap(nil, &err) {
-		r.warn()
-		if end := h.options.End; end != nil {
-			r.wg.Go(func() { end(err) })
-		}
-	}
-	r.dropWaiters(func(w *waiter) bool { return w.holder == h })
-}
-
-// warn reports the tenant that holds the most, unless that was done lately. It requires mu.
-func (b *Budget) warn() {
-	if !b.warning.Due() {
-		return
-	}
-	tenants := map[string]int64{}
-	for _, w := range b.waiters {
-		if w.size.total() > b.threshold() { // such a request explains a failure, although its holder has little
-			tenants[w.holder.owner.tenant] += w.size.total()
-		}
-	}
-	var largest string
-	for h := range b.holders {
-		if o := h.owner; o.shared == nil {
-			tenants[o.tenant] += h.size.total()
-			if tenants[o.tenant] >= tenants[largest] {
-				largest = o.tenant
-			}
-		}
-	}
-	bytes, warn := tenants[largest], b.ceiling.Warn
-	b.warnings = append(b.warnings, func() { warn(largest, bytes) })
 }

@@ -5,7 +5,7 @@
 // a request asks before it grows. A process asks just after it has grown, or is measured, and is paused if there is no room.
 //
 // As memory gets short, the [Host] first gives up its cached values, and then idle holders are closed (reclaim.go).
-// After that, busy holders wait, and are ended if that does not help (arbiter.go).
+// After that, busy holders wait (arbiter.go), and are ended if that does not help (refusal.go).
 package loadmem
 
 import (
@@ -79,7 +79,7 @@ type Budget struct {
 	stop     context.CancelFunc
 	wg       sync.WaitGroup
 
-	admitting sync.Mutex // precedes mu for requests, so that the monitor does not queue behind thousands of them
+	admitting sync.Mutex // see lockAfterMonitor
 
 	mu         sync.Mutex // guards the following fields, and those of the holders
 	limit      int64

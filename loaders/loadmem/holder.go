@@ -59,8 +59,7 @@ type Holder struct {
 	size      Size
 	allowed   int64 // the size up to which a process need not ask
 	paused    bool
-	stopped   bool // by itself, since the last call of Options.Pause
-	stoppedAt time.Time
+	stoppedAt time.Time // when it stopped itself; zero after a call of Options.Pause
 	yields    bool
 	grew      time.Time // when it was last allowed to
 }
@@ -139,6 +138,12 @@ func (h *Holder) CountCalls(delta int64) {
 }
 
 func (h *Holder) isBusy() bool { return h.calls.Load() > 0 }
+
+// isActive reports whether the holder has calls that may still succeed.
+func (h *Holder) isActive() bool { return h.isBusy() && h.Err() == nil }
+
+// isLeaving reports whether the holder's memory can become free without ending a further call. It requires budget.mu.
+func (h *Holder) isLeaving() bool { return !h.isActive() || h.yields && !h.waits.isRunning() }
 
 // SetBlocked reports whether the holder waits for memory that other holders have, under a limit of their own.
 func (h *Holder) SetBlocked(blocked bool) {
@@ -224,18 +229,24 @@ func (h *Holder) Measure() {
 
 // Resume measures a process that has stopped itself after growing, and ends its pause as soon as there is room.
 // A shared one stays stopped only while the ceiling is exceeded, and at most for patience. The monitor may end it meanwhile.
-func (h *Holder) Resume() {
+// Resume reports whether the holder waits for memory, and since when. Waited includes that time.
+func (h *Holder) Resume() (since time.Time, waits bool) {
 	b, bytes := h.budget, h.options.Measure()
 	b.mu.Lock()
 	h.setMeasured(bytes)
-	mustWait := h.waits.isRunning() || b.ceiling.Bytes > 0 && b.excess() > 0
-	h.stopped, h.stoppedAt = mustWait, time.Now()
+	since, waits = h.waits.lastChange(), h.waits.isRunning()
+	mustWait := waits || b.ceiling.Bytes > 0 && b.excess() > 0
+	h.stoppedAt = time.Time{}
+	if mustWait {
+		h.stoppedAt = time.Now()
+	}
 	b.mu.Unlock()
 	if mustWait {
 		wait.Notify(b.review)
 	} else if h.Err() == nil {
 		h.options.Pause(false)
 	}
+	return since, waits
 }
 
 // setMeasured requires budget.mu.

@@ -394,6 +394,19 @@ func TestASmallLoadThatIsRunningIsEndedLast(t *testing.T) {
 	})
 }
 
+func TestATinyLoadThatWaitsOutlastsLargerOnesThatRun(t *testing.T) {
+	onStage(t, func(s *stage) {
+		quiet, larger := s.instance("quiet", 1), s.instance("greedy", 12)
+		s.setHost(0, 187)
+		grows := s.ask(quiet, 1)
+		s.setHost(0, 192)
+		time.Sleep(patience)
+		settle()
+		s.expect(grows, nil)
+		s.expectEnded(true, larger)
+	})
+}
+
 func TestTheLeaderWaitsForTheHostToCloseModules(t *testing.T) {
 	for uncounted, want := range map[int64]error{100: nil, 152: errShort} {
 		onStage(t, func(s *stage) {

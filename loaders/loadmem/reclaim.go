@@ -63,10 +63,7 @@ func (b *Budget) credit() int64 {
 // commonLimit is the use up to which anybody may grow.
 func (b *Budget) commonLimit() int64 { return b.threshold() + min(b.credit(), b.ceiling.Reserve/2) }
 
-// wanted is what the waiters ask for.
-func (b *Budget) wanted() int64 { return b.wantedWithin(b.ceiling.Bytes) }
-
-// wantedWithin leaves out each waiter that needs more than room for itself.
+// wantedWithin is what the waiters ask for, without each that needs more than room for itself.
 func (b *Budget) wantedWithin(room int64) (bytes int64) {
 	for _, w := range b.waiters {
 		if w.wanted() <= room {
@@ -78,7 +75,9 @@ func (b *Budget) wantedWithin(room int64) (bytes int64) {
 
 // shortage is by how much the holders and their waiters exceed the threshold, whatever the host gives. It is negative
 // if there is room.
-func (b *Budget) shortage() int64 { return b.fixed() + b.held.total() + b.wanted() - b.threshold() }
+func (b *Budget) shortage() int64 {
+	return b.fixed() + b.held.total() + b.wantedWithin(b.ceiling.Bytes) - b.threshold()
+}
 
 // earlyShortage is positive a little before work has to wait.
 func (b *Budget) earlyShortage() int64 { return b.shortage() + b.ceiling.Reserve/2 }

@@ -106,9 +106,7 @@ func (r *Reservation) tryGrow(bytes int64) bool {
 // admit takes the bytes when there is room.
 func (r *Reservation) admit(ctx context.Context, s Share, bytes int64, isNew bool) error {
 	b := s.Budget
-	b.admitting.Lock()
-	b.mu.Lock()
-	b.admitting.Unlock()
+	b.lockAfterMonitor()
 	if r.bytes == 0 {
 		r.of = b.requestsOf(s.Tenant)
 	}
@@ -119,8 +117,7 @@ func (r *Reservation) admit(ctx context.Context, s Share, bytes int64, isNew boo
 	case b.ceiling.Bytes == 0 || len(b.waiters) == 0 && b.fitsRequest(w, b.commonLimit()):
 		r.of.grant(w)
 	case w.isNew && b.isOverrun() && !b.isWithinShare(w) && w.holder.waits.length() >= fewWaiters:
-		w.err = b.ceiling.Err
-		b.warn()
+		b.refuse(w)
 	default:
 		b.enqueue(w)
 		b.mu.Unlock()
@@ -174,8 +171,8 @@ func (r *round) breakDeadlock() {
 	victim := slices.MinFunc(stalled, func(x, y *waiter) int {
 		return cmp.Or(cmp.Compare(y.holder.size.total(), x.holder.size.total()), cmp.Compare(x.held, y.held))
 	})
-	victim.err, r.deadlocked = r.ceiling.Err, time.Now()
-	r.warn()
+	r.refuse(victim)
+	r.deadlocked = time.Now()
 	r.dropWaiters(func(w *waiter) bool { return w == victim })
 }
 

@@ -33,6 +33,22 @@ func TestAStoppedProcessIsResumedWhenItHasRoom(t *testing.T) {
 	})
 }
 
+func TestAStoppedProcessLearnsWhenItsWaitBegan(t *testing.T) {
+	onStage(t, func(s *stage) {
+		leader, other := s.process("a", 100), s.process("a", 40)
+		if _, waits := other.Resume(); waits {
+			t.Error("a process with room waits")
+		}
+		leader.grow(110)
+		began := time.Now()
+		other.grow(60)
+		settle()
+		if since, waits := other.Resume(); !waits || !since.Equal(began) || other.Waited() != time.Since(began) {
+			t.Errorf("it waits: %v, since %v, for %v; want since %v", waits, since, other.Waited(), began)
+		}
+	})
+}
+
 func TestAboveTheCeilingAStoppedSharedProcessAwaitsADecision(t *testing.T) {
 	for name, c := range map[string]struct {
 		neighbor, size int64

@@ -53,15 +53,20 @@ func (w *waiter) await(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	b := w.holder.budget
-	b.admitting.Lock()
-	b.mu.Lock()
-	b.admitting.Unlock()
+	b.lockAfterMonitor()
 	defer b.mu.Unlock()
 	if w.granted || w.err != nil {
 		return w.err
 	}
 	b.dropWaiters(func(other *waiter) bool { return other == w })
 	return cmp.Or(w.holder.Err(), ctx.Err())
+}
+
+// lockAfterMonitor takes mu, one caller at a time, so that the monitor does not queue behind thousands of requests.
+func (b *Budget) lockAfterMonitor() {
+	b.admitting.Lock()
+	defer b.admitting.Unlock()
+	b.mu.Lock()
 }
 
 // dropWaiters requires mu.
@@ -100,6 +105,12 @@ func (c *waitClock) beginPeriod() {
 }
 
 func (c *waitClock) isRunning() bool { return c.length() > 0 }
+
+func (c *waitClock) lastChange() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.since
+}
 
 func (c *waitClock) length() int {
 	c.mu.Lock()

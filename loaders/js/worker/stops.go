@@ -13,16 +13,19 @@ const (
 )
 
 // EndStop records that the host has decided about the worker's growth. It must precede SIGCONT.
-func (p *Process) EndStop() {
-	p.stopTime.Add(lengthOfStop(p.stopBegan.Swap(0)))
+func (p *Process) EndStop() { p.EndStopAt(time.Now()) }
+
+// EndStopAt is EndStop for a stop whose time after end is credited in another way.
+func (p *Process) EndStopAt(end time.Time) {
+	p.stopTime.Add(lengthOfStop(p.stopBegan.Swap(0), end))
 }
 
-// lengthOfStop returns the nanoseconds since a value of Process.stopBegan.
-func lengthOfStop(began int64) int64 {
+// lengthOfStop returns the nanoseconds from a value of Process.stopBegan to end.
+func lengthOfStop(began int64, end time.Time) int64 {
 	if began == 0 {
 		return 0
 	}
-	return int64(max(time.Since(time.Unix(0, began)), 0))
+	return int64(max(end.Sub(time.Unix(0, began)), 0))
 }
 
 // StopCredit is the time that one time limit owes a worker for having stopped itself. The zero value owes nothing.
@@ -35,7 +38,7 @@ type StopCredit struct {
 
 // StopCredit returns the credit of a time limit that begins now.
 func (p *Process) StopCredit() StopCredit {
-	return StopCredit{process: p, before: p.stopTime.Load() + lengthOfStop(p.stopBegan.Load())}
+	return StopCredit{process: p, before: p.stopTime.Load() + lengthOfStop(p.stopBegan.Load(), time.Now())}
 }
 
 // Take returns by how much to extend the limit, which has expired. The length of a stop is known only at its end, so

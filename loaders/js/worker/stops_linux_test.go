@@ -119,6 +119,17 @@ func TestOnlyTheRestOfAStopIsCredited(t *testing.T) {
 	}
 }
 
+func TestAStopIsCreditedOnlyUntilItsWaitForMemory(t *testing.T) {
+	p, _, _ := startGrowing(t)
+	stops, began := p.StopCredit(), time.Now().Add(-5*time.Second)
+	p.stopBegan.Store(began.UnixNano())
+	p.EndStopAt(began.Add(time.Second))
+	p.EndStop()
+	if credit := stops.Take(); credit != time.Second {
+		t.Errorf("the credit is %v, want 1s", credit)
+	}
+}
+
 // Otherwise each of a tenant's endless loops would prolong the others.
 func TestOnlyAWorkersOwnStopIsCredited(t *testing.T) {
 	for signal, want := range map[unix.Signal]time.Duration{unix.SIGTSTP: stopPoll, unix.SIGSTOP: 0} {
