@@ -173,6 +173,39 @@ func TestASharedWorkerStopsAboveTheCeilingWhileTheMonitorIsLate(t *testing.T) {
 	}
 }
 
+// Greedy scripts could end each new shared worker before the quiet one is compiled.
+func TestAScriptGetsADedicatedWorkerIfItsSharedOneIsEndedForMemory(t *testing.T) {
+	t.Parallel()
+	budget := loadmem.New(1 << 30)
+	t.Cleanup(budget.Close)
+	s := js.NewSupervisor(workerCommand, budget)
+	t.Cleanup(s.Close)
+	spec := js.Spec{Name: "a.js", Source: []byte(`export const load = () => "fits"`), Codec: "string", Isolation: js.Shared, Supervisor: s}
+	waiting, ended, free := js.OccupyCompilers(open(t, spec))
+	var stage sync.WaitGroup
+	defer stage.Wait()
+	ctx, cancel := context.WithTimeout(t.Context(), generous)
+	defer cancel()
+	stage.Go(func() {
+		for !waiting() && wait.Sleep(ctx, time.Millisecond) {
+		}
+		budget.SetCeiling(loadmem.Ceiling{Bytes: 1 << 20, Err: loader.ErrHostResources, Warn: func(string, int64) {}})
+		for !ended() && wait.Sleep(ctx, time.Millisecond) {
+		}
+		budget.SetCeiling(loadmem.Ceiling{})
+		free()
+	})
+	spec.Capabilities.Namespace = "quiet"
+	quiet := open(t, spec)
+	if pids := js.SharedPIDs(quiet); len(pids) > 0 {
+		t.Errorf("the script has queued again for the shared workers %v", pids)
+	}
+	expectLoad(t, quiet, "k", "fits")
+	if len(js.SharedPIDs(quiet)) != 1 {
+		t.Error("the script does not return to a shared worker")
+	}
+}
+
 // slowLog delays the goroutine that reads a worker's messages, when the script logs "delay".
 type slowLog struct {
 	delay  time.Duration

@@ -48,6 +48,16 @@ func SharedPIDs(l Loader) (pids []int) {
 	return pids
 }
 
+// OccupyCompilers makes further scripts wait for their turn in a loader's shared worker, until free is called.
+// waiting reports whether one has a seat there, and ended whether the worker has ended.
+func OccupyCompilers(l Loader) (waiting, ended func() bool, free func()) {
+	w := l.(*single).pool.seats()[0].worker
+	for range maxCompilations {
+		w.compiling <- struct{}{}
+	}
+	return func() bool { return w.calls.Load() > 0 }, w.Ended, func() { <-w.compiling }
+}
+
 // Shares reports whether a loader's next call would go to a shared worker.
 func Shares(l Loader) bool { return l.(*single).pool.sharing() }
 

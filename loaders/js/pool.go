@@ -226,10 +226,13 @@ func (p *pool) grow(ctx context.Context, a *attempt) error {
 	if err == nil {
 		m.instance, err = p.start(ctx, m.shared)
 	}
-	if m.shared && errors.Is(err, guest.ErrDisplaced) { // a dedicated worker shows whose fault it was
+	if errors.Is(err, errNoSharedMemory) {
+		m.shared = false
+		m.instance, err = p.start(ctx, false)
+	} else if m.shared && errors.Is(err, guest.ErrDisplaced) { // a dedicated worker shows whose fault it was
 		p.suspect()
 		m.shared = false
-		if m.instance, err = p.start(ctx, false); err != nil && ctx.Err() == nil {
+		if m.instance, err = p.start(ctx, false); err != nil && ctx.Err() == nil && !errors.Is(err, loader.ErrHostResources) {
 			p.exclude(failureTerm, "it could not be compiled")
 		}
 	}

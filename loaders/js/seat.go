@@ -2,9 +2,11 @@ package js
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/cocache/cocache/loaders/child"
 	"github.com/cocache/cocache/loaders/js/worker"
@@ -21,7 +23,14 @@ const (
 	// maxSharedSource is the size of the largest script that shares a worker. A compilation
 	// cannot be interrupted, and takes about a hundred times the script's size in memory.
 	maxSharedSource = 256 << 10
+	// sharedMemoryWait is how long a script waits for the memory of a new shared worker. That is enough to take it
+	// from a tenant above its share.
+	sharedMemoryWait = 2 * time.Second
 )
+
+// errNoSharedMemory sends a script to a dedicated worker, whose memory counts for its tenant. In the queue for a
+// shared one, a quiet tenant has no priority over greedy ones, which can end each new worker before its turn.
+var errNoSharedMemory = errors.New("there is no memory for a shared worker")
 
 // footprint estimates the memory that a script holds in a worker between calls.
 func footprint(s *Spec) int64 {
@@ -139,7 +148,7 @@ func (s *Supervisor) place(ctx context.Context, owner *Spec, spec *worker.Spec) 
 			st.footprint = spec.Sharing.Footprint
 			err = s.share(ctx, st)
 		} else {
-			err = s.seatInNewWorker(ctx, st, class{})
+			err = s.seatInNewWorker(ctx, ctx, st, class{})
 		}
 		if err != nil {
 			return nil, err
@@ -161,6 +170,9 @@ func (s *Supervisor) place(ctx context.Context, owner *Spec, spec *worker.Spec) 
 			return st, nil
 		}
 		st.Close()
+		if st.worker.memory.Err() != nil {
+			return nil, errNoSharedMemory
+		}
 	}
 }
 
@@ -192,6 +204,8 @@ func (s *Supervisor) share(ctx context.Context, st *seat) error {
 	if s.seatInRunningWorker(st, c) {
 		return nil
 	}
+	memoryWait, cancel := context.WithTimeout(ctx, sharedMemoryWait) // it includes the waits of earlier scripts
+	defer cancel()
 	unlock, err := s.growing.Lock(ctx, fmt.Sprint(c))
 	if err != nil {
 		return ctx.Err()
@@ -200,7 +214,7 @@ func (s *Supervisor) share(ctx context.Context, st *seat) error {
 	if s.seatInRunningWorker(st, c) { // which the previous holder has started
 		return nil
 	}
-	return s.seatInNewWorker(ctx, st, c)
+	return s.seatInNewWorker(ctx, memoryWait, st, c)
 }
 
 // seatInRunningWorker takes the oldest worker with room, so that the others can become empty.
@@ -219,9 +233,13 @@ func (s *Supervisor) seatInRunningWorker(st *seat, c class) bool {
 	return false
 }
 
-func (s *Supervisor) seatInNewWorker(ctx context.Context, st *seat, c class) error {
+// seatInNewWorker waits for memory until memoryWait ends, which is derived from ctx.
+func (s *Supervisor) seatInNewWorker(ctx, memoryWait context.Context, st *seat, c class) error {
 	options := loadmem.Options{Account: st.owner.CPU, Shared: c != class{}}
-	claim, err := s.memory.Claim(ctx, options, loadmem.Size{Mapped: worker.InitialMemory})
+	claim, err := s.memory.Claim(memoryWait, options, loadmem.Size{Mapped: worker.InitialMemory})
+	if err != nil && options.Shared && ctx.Err() == nil {
+		return errNoSharedMemory
+	}
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,38 @@
+package js
+
+import (
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cocache/cocache/loaders/js/worker"
+	"github.com/cocache/cocache/loaders/loadmem"
+	"github.com/cocache/cocache/runtime/loader"
+)
+
+func TestScriptsDoNotQueueForLongForASharedWorkersMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		budget := loadmem.New(1 << 30)
+		defer budget.Close()
+		budget.SetCeiling(loadmem.Ceiling{Bytes: 100 << 20, Err: loader.ErrHostResources, Warn: func(string, int64) {}})
+		if _, err := budget.Claim(t.Context(), loadmem.Options{}, loadmem.Size{Mapped: 100 << 20}); err != nil {
+			t.Fatal(err)
+		}
+		s := NewSupervisor(nil, budget)
+		defer s.Close()
+		var scripts sync.WaitGroup
+		for range 20 {
+			scripts.Go(func() {
+				began := time.Now()
+				_, err := s.place(t.Context(), &Spec{MaxMemory: 64 << 20}, &worker.Spec{Sharing: &worker.Sharing{Footprint: 1}})
+				if waited := time.Since(began); !errors.Is(err, errNoSharedMemory) || waited != sharedMemoryWait {
+					t.Errorf("after %v: %v", waited, err)
+				}
+			})
+			time.Sleep(sharedMemoryWait / 7)
+		}
+		scripts.Wait()
+	})
+}
