@@ -4,6 +4,7 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 
@@ -22,12 +23,13 @@ func (r *Registry) CheckTenant(ctx context.Context, name string, t *catalog.Tena
 		before = definitionsOf(current, name)
 	}
 	after := definitionsOf(t, name)
-	var changed []config.Namespace
-	for _, local := range t.Namespaces {
+	faults := &config.Error{}
+	for _, local := range t.Namespaces { // one at a time, so that only one namespace's code is in memory
 		old, ns := before[local.Name], after[local.Name]
 		if ns.Code() == nil || old.Code() != nil && startsAlike(old, ns) {
 			continue
 		}
+		var changed []config.Namespace
 		if ns.Code().Engine != "" {
 			changed = append(changed, ns)
 		}
@@ -38,8 +40,17 @@ func (r *Registry) CheckTenant(ctx context.Context, name string, t *catalog.Tena
 		if live.Code != nil {
 			changed = append(changed, definition{namespace: ns, release: live}.effective())
 		}
+		err = r.opts.Loaders.CheckAll(ctx, changed, cfg.Deploy, dryRun)
+		if failed, ok := errors.AsType[*loading.Error](err); ok {
+			faults.Faults = append(faults.Faults, failed.Faults.Faults...)
+		} else if err != nil {
+			return err
+		}
 	}
-	return r.opts.Loaders.CheckAll(ctx, changed, cfg.Deploy, dryRun)
+	if len(faults.Faults) > 0 {
+		return &loading.Error{Faults: faults}
+	}
+	return nil
 }
 
 // startsAlike reports whether one loader starts if the other does. The values of the secrets that only
