@@ -14,6 +14,15 @@ type Held struct {
 	ID uint64
 	// Load gets the bytes from the service. Later calls return the same slice.
 	Load func() ([]byte, error)
+
+	isClaimed bool
+}
+
+// Claim reports whether a result may refer to h. The service uses a held body only once, so a clone has to load it.
+func (h *Held) Claim() bool {
+	isFirst := !h.isClaimed
+	h.isClaimed = true
+	return isFirst
 }
 
 // heldPrefix starts the content type of a result whose body is still in the service. The cache

@@ -1,8 +1,13 @@
 package guest_test
 
 import (
+	"context"
+	"runtime"
 	"testing"
+	"weak"
 
+	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/internal/guestresult"
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -30,6 +35,31 @@ func TestFetchClasses(t *testing.T) {
 			}
 		})
 	}
+}
+
+// holdingHost keeps the body of each response, as the service does with a large one.
+type holdingHost struct {
+	guest.Host
+	bodies []weak.Pointer[guestresult.Held]
+}
+
+func (h *holdingHost) Fetch(context.Context, capability.FetchRequest) (capability.FetchResponse, error) {
+	held := &guestresult.Held{ID: 1, Load: func() ([]byte, error) { return []byte("1"), nil }}
+	h.bodies = append(h.bodies, weak.Make(held))
+	return capability.FetchResponse{Status: 200, Held: held}, nil
+}
+
+func TestPooledRuntimeDropsReturnedBodies(t *testing.T) {
+	s, h := compileLoad(t, `return fetch(key)`), &holdingHost{}
+	s.Pooled, s.MaxOutput = &guest.PooledState{}, 1<<20
+	for range 3 {
+		loadValue(t, s, h, "http://origin.test/")
+	}
+	runtime.GC()
+	if h.bodies[0].Value() != nil {
+		t.Error("the runtime still refers to the body of its first call")
+	}
+	runtime.KeepAlive(s)
 }
 
 // The first of typicalCalls is a load function, and the others are fetch handlers with about the same work.

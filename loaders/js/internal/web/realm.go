@@ -10,7 +10,6 @@ import (
 	"github.com/dop251/goja"
 
 	"github.com/cocache/cocache/loaders/capability"
-	"github.com/cocache/cocache/loaders/internal/guestresult"
 )
 
 // Host connects a Realm to the call that is running.
@@ -54,7 +53,6 @@ type Realm struct {
 	readsPrototypes goja.Value
 	requestURL      parsedURL // of the last IncomingRequest
 	unopened        unopenedStreams
-	handedOver      map[*guestresult.Held]bool
 
 	subjects subjectCache
 	streak   streak

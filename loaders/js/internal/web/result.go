@@ -42,12 +42,8 @@ func (r *Realm) Consume(v goja.Value) goja.Value {
 		r.eachHeader(dictionary{o}.get("headers"), func(name, text string) { returned.Response.Header.Add(name, r.headerBytes(name, text)) })
 	}
 	taken := r.take(body)
-	// The service uses a held body only once, so a clone has to read it.
-	if held := r.heldOf(taken); held != nil && !r.handedOver[held] {
-		if r.handedOver == nil {
-			r.handedOver = map[*guestresult.Held]bool{}
-		}
-		r.handedOver[held], returned.Held = true, held
+	if held := r.heldOf(taken); held != nil && held.Claim() {
+		returned.Held = held
 		return r.newOpaque(returned)
 	}
 	return r.drain(taken, func(bytes []byte, _ bool) goja.Value {
