@@ -2,6 +2,8 @@ package guest_test
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"runtime"
 	"testing"
 	"weak"
@@ -60,6 +62,34 @@ func TestPooledRuntimeDropsReturnedBodies(t *testing.T) {
 		t.Error("the runtime still refers to the body of its first call")
 	}
 	runtime.KeepAlive(s)
+}
+
+// countingExpiringHost ends the call at the script's first log line, and counts the lines.
+type countingExpiringHost struct {
+	expiringHost
+	lines int
+}
+
+func (h *countingExpiringHost) Log(context.Context, slog.Level, string) {
+	h.lines++
+	h.cancel()
+}
+
+// Only native functions run between the two log lines, so the engine cannot notice the interrupt.
+func TestLoopsOfClassesNoticeTheEndOfTheCall(t *testing.T) {
+	for name, body := range map[string]string{
+		"sort": `const params = new URLSearchParams("b&a"), { call } = Function.prototype;
+			[log, params.sort.bind(params), log].forEach(call, call)`,
+		"record of headers": `const member = { enumerable: true, get: log };
+			new Headers(Object.defineProperties({}, { a: member, b: member }))`,
+	} {
+		ctx, cancel := context.WithCancel(t.Context())
+		h := &countingExpiringHost{expiringHost: expiringHost{cancel: cancel}}
+		_, err := compileLoad(t, `const log = ctx.log.info.bind(ctx.log, "a");`+body).Run(ctx, h, guest.Call{Requests: []loader.Request{{}}})
+		if !errors.Is(err, context.Canceled) || h.lines != 1 {
+			t.Errorf("%s: error %v after %d lines, want context.Canceled after 1", name, err, h.lines)
+		}
+	}
 }
 
 // The first of typicalCalls is a load function, and the others are fetch handlers with about the same work.

@@ -206,6 +206,7 @@ func (r *Realm) eachHeader(init goja.Value, visit func(name, text string)) {
 	iterate := o.GetSymbol(goja.SymIterator)
 	if !isPresent(iterate) {
 		for _, name := range o.Keys() {
+			r.must(r.vs.Stopped()) // members can share a long value, so memory does not bound the time
 			if value := o.Get(name); value != nil {
 				visit(name, r.text(value))
 			}

@@ -64,9 +64,12 @@ func newSearchParamsClass() *class {
 				s.set(pair{r.text(args.at(0)), r.text(args.at(1))})
 				return nil
 			}),
-			method("sort", 0, func(_ *Realm, s *searchParams, _ arguments) any {
-				slices.SortStableFunc(s.pairs, func(a, b pair) int { return compareCodeUnits(a.name, b.name) })
-				s.replace(s.pairs)
+			method("sort", 0, func(r *Realm, s *searchParams, _ arguments) any {
+				s.replace(s.pairs) // first, because the sort may stop halfway
+				slices.SortStableFunc(s.pairs, func(a, b pair) int {
+					r.must(r.vs.Stopped()) // pairs can share a long name, so memory does not bound the time
+					return compareCodeUnits(a.name, b.name)
+				})
 				return nil
 			}),
 		}, iterableMembers[*searchParams]("URLSearchParams", searchParamsIteratorClass), []member{
@@ -107,7 +110,7 @@ func (r *Realm) pairMatcher(args arguments) (name string, matches func(pair) boo
 
 func (s *searchParams) pairAt(i int) (pair, bool) { return pairAt(s.pairs, i) }
 
-// replace must follow any change but an append or a new value, because it drops the index.
+// replace must accompany any change but an append or a new value, because it drops the index.
 func (s *searchParams) replace(pairs []pair) { *s = searchParams{pairs: pairs, isChanged: true} }
 
 func (s *searchParams) set(p pair) {
