@@ -92,6 +92,19 @@ func TestLoopsOfClassesNoticeTheEndOfTheCall(t *testing.T) {
 	}
 }
 
+// The parser joins a path's segments one by one, which is quadratic.
+func TestPathnameIsJoinedOnce(t *testing.T) {
+	allocations := func(segments string) float64 {
+		return testing.AllocsPerRun(1, freshCall(t, `load() {
+			const url = new URL("http://a.test" + "/a".repeat(`+segments+`))
+			for (let i = 0; i < 1000; i++) url.pathname
+			return 1 }`))
+	}
+	if short, long := allocations("20"), allocations("100"); long > 1.5*short {
+		t.Errorf("%v allocations for a long path, and %v for a short one", long, short)
+	}
+}
+
 // The first of typicalCalls is a load function, and the others are fetch handlers with about the same work.
 var typicalCalls = []struct{ name, method string }{
 	{"load", `async load(key, ctx) { return { key, data: await (await ctx.fetch("http://origin.test/" + key)).json() } }`},

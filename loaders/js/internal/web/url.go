@@ -7,13 +7,14 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// parsedURL is never changed, so URLs can share it.
+// parsedURL never changes its URL, so copies can share that.
 type parsedURL struct {
 	*capability.URL
-	href string
+	href     string
+	pathname string // empty until it is read; the parser joins the segments in quadratic time
 }
 
-func newParsedURL(u *capability.URL) parsedURL { return parsedURL{u, u.Href(false)} }
+func newParsedURL(u *capability.URL) parsedURL { return parsedURL{URL: u, href: u.Href(false)} }
 
 // urlState is the state of a URL.
 type urlState struct {
@@ -70,7 +71,12 @@ func newURLClass() *class {
 			component("host", (*capability.URL).Host, (*capability.URL).SetHost),
 			component("hostname", (*capability.URL).Hostname, (*capability.URL).SetHostname),
 			component("port", (*capability.URL).Port, (*capability.URL).SetPort),
-			component("pathname", (*capability.URL).Pathname, (*capability.URL).SetPathname),
+			accessor("pathname", func(_ *Realm, u *urlState) any {
+				if u.pathname == "" {
+					u.pathname = u.Pathname()
+				}
+				return u.pathname
+			}, func(r *Realm, u *urlState, v goja.Value) { r.setComponent(u, (*capability.URL).SetPathname, r.text(v)) }),
 			component("hash", (*capability.URL).Hash, (*capability.URL).SetHash),
 			serializer("toString"), serializer("toJSON"), tagMember("URL"),
 		},

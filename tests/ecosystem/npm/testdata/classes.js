@@ -30,6 +30,11 @@ export const load = suite({
   "brand checks": () => errors(
     () => Headers(), () => URL.call({}, url), () => Request.prototype.url, () => Object.create(new URL(url)).href, () => new Proxy(new Request(url), {}).url,
     () => Headers.prototype.get.call(new URLSearchParams(), "a"), () => Response.prototype.text.call({}), () => { new Response().status = 1 }),
+  "a path that changes": () => {
+    const u = new URL(url), paths = [u.pathname]
+    for (const [name, value] of [["pathname", "/y"], ["href", "http://b.test/z"], ["hash", "h"]]) paths.push(Object.assign(u, { [name]: value }).pathname)
+    return paths
+  },
   "subclasses": async () => {
     class Counted extends Response {
       #extra = 1
