@@ -209,6 +209,8 @@ func (r *Realm) eachHeader(init goja.Value, visit func(name, text string)) {
 			r.must(r.vs.Stopped()) // members can share a long value, so memory does not bound the time
 			if value := o.Get(name); value != nil {
 				visit(name, r.text(value))
+			} else if !isASCII(name) { // Go cannot read a property whose name has a lone surrogate
+				visit(name, "")
 			}
 		}
 		return

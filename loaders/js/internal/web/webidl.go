@@ -8,6 +8,9 @@ import (
 
 // text converts a value as a template literal does, and replaces unpaired surrogates.
 func (r *Realm) text(v goja.Value) string {
+	if o, ok := v.(*goja.Object); ok {
+		v = o.ToString() // leaves a symbol as it is
+	}
 	if _, isSymbol := v.(*goja.Symbol); isSymbol {
 		panic(r.rt.NewTypeError("Cannot convert a Symbol value to a string"))
 	}

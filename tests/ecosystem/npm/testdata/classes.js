@@ -30,6 +30,7 @@ export const load = suite({
   "brand checks": () => errors(
     () => Headers(), () => URL.call({}, url), () => Request.prototype.url, () => Object.create(new URL(url)).href, () => new Proxy(new Request(url), {}).url,
     () => Headers.prototype.get.call(new URLSearchParams(), "a"), () => Response.prototype.text.call({}), () => { new Response().status = 1 }),
+  "invalid texts": () => errors(() => new Headers({ "\ud800": "a" }), () => new Headers({ a: Object(Symbol()) }), () => new URLSearchParams({ a: { toString: Symbol } })),
   "a path that changes": () => {
     const u = new URL(url), paths = [u.pathname]
     for (const [name, value] of [["pathname", "/y"], ["href", "http://b.test/z"], ["hash", "h"]]) paths.push(Object.assign(u, { [name]: value }).pathname)
