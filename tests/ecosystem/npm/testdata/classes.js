@@ -101,6 +101,11 @@ export const load = suite({
     return [outer.body === r.body, r.bodyUsed, await outer.text(), r.bodyUsed, await errors(() => r.text(), () => new Response(r.body)), r.body.locked]
   },
   "a stream in a loop": async () => [await collect(new Response("ab").body), await new Response("").body.getReader().read().then(({ done }) => done)],
+  "a frozen stream": async () => {
+    Object.freeze(new Response("a").body)
+    const { body } = new Response("b")
+    return [typeof ReadableStream, await collect(body)]
+  },
   "many streams": () => Promise.all(Array.from({ length: 20 }, (_, i) => new Response(`x${i}`).body).map((body) => new Response(body).text())),
   "a request that is passed on": async () => {
     const first = new Request(url, { method: "POST", body: "a" }), { body } = first, second = new Request(first)

@@ -24,7 +24,7 @@ function open({ isRead, held, load }, unopened) {
     controller.close();
   }
   let stream = new ReadableStream(held ? { type: "bytes", pull: fill } : { type: "bytes", start: fill });
-  if (unopened) {
+  if (unopened && Object.isExtensible(unopened)) { // a frozen stream is unusable, but must not fail the others
     // The library keeps a stream's state in its properties, and only the controller refers back to it.
     stream = Object.assign(Object.setPrototypeOf(unopened, ReadableStream.prototype), stream);
     Reflect.get(stream, "_readableStreamController")._controlledReadableByteStream = stream;
