@@ -21,6 +21,7 @@ func TestFetchClasses(t *testing.T) {
 		{"an heir of headers", `return [...Object.create(new Headers({ a: 1 }))]`, `[["a","1"]]`},
 		{"a body behind a proxy", `return new Proxy(new Response("a"), {}).text()`, `"a"`},
 		{"a fetched response behind a proxy", `return new Proxy(await fetch(key), {}).clone().status`, `200`},
+		{"fetched headers behind a proxy", `return [...new Headers(new Proxy((await fetch(key)).headers, {}))]`, `[["etag","1"]]`},
 		{"bound members", `const { text, headers: { get } } = await fetch(key); return [(await text()).length, get("ETag"), get("a b")]`, `[1024,"1",null]`},
 		{"the head of a fetched response", `return Object.keys(await fetch(key))`, `["status","ok","url","statusText","redirected","type"]`},
 		{"entries of ctx.fetch", `const pairs = (await ctx.fetch(key)).headers.entries(); return [pairs, pairs.next().value]`, `[[["etag","1"]],["etag","1"]]`},
@@ -102,6 +103,15 @@ func TestPathnameIsJoinedOnce(t *testing.T) {
 	}
 	if short, long := allocations("20"), allocations("100"); long > 1.5*short {
 		t.Errorf("%v allocations for a long path, and %v for a short one", long, short)
+	}
+}
+
+func TestFetchedHeadersInstallLittle(t *testing.T) {
+	allocations := func(member string) float64 {
+		return testing.AllocsPerRun(3, freshCall(t, `async load() { return (await fetch("http://origin.test/")).`+member+` }`))
+	}
+	if head, headers := allocations("status"), allocations(`headers.get("etag")`); headers > 1.25*head {
+		t.Errorf("%v allocations with a header, want at most a quarter more than the %v without", headers, head)
 	}
 }
 

@@ -311,10 +311,8 @@ func receiver[S any](r *Realm, this goja.Value, member string) S {
 	if state, ok := stateOf[S](r, this); ok {
 		return state
 	}
-	if fetched := fetchedResponseOf(this); fetched != nil {
-		if state, ok := any(fetched.response).(S); ok {
-			return state
-		}
+	if state, ok := fetchedStateOf(this).(S); ok {
+		return state
 	}
 	if t := reflect.TypeFor[S](); t == reflect.TypeFor[*headers]() || t == reflect.TypeFor[bodyOwner]() {
 		o, _ := this.(*goja.Object)

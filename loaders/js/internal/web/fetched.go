@@ -14,7 +14,8 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 )
 
-// fetchedKey is the property that leads from a fetched Response to its fetchedResponse.
+// fetchedKey is the property that leads from a fetched Response to its fetchedResponse, and from its Headers to their
+// state. A private field would make most load functions run instance.cjs.
 var fetchedKey = goja.NewSymbol("fetched")
 
 // fetchedResponse is the prototype of one fetched Response. It makes each of fetchedMembers on first use.
@@ -63,6 +64,17 @@ func fetchedResponseOf(v goja.Value) *fetchedResponse {
 		if carrier, ok := o.GetSymbol(fetchedKey).(*goja.Object); ok && carrier.ExportType() == reflect.TypeFor[*fetchedResponse]() {
 			return carrier.Export().(*fetchedResponse)
 		}
+	}
+	return nil
+}
+
+// fetchedStateOf returns the state of a fetched Response or of its Headers, or else nil.
+func fetchedStateOf(v goja.Value) any {
+	if fetched := fetchedResponseOf(v); fetched != nil {
+		return fetched.response
+	}
+	if o, ok := v.(*goja.Object); ok {
+		return opaqueOf[any](o.GetSymbol(fetchedKey))
 	}
 	return nil
 }

@@ -215,8 +215,8 @@ func (r *Realm) eachHeader(init goja.Value, visit func(name, text string)) {
 		}
 		return
 	}
-	if h, ok := stateOf[*headers](r, o); ok && r.class(headersClass).isOriginal(goja.SymIterator, iterate) {
-		for _, p := range h.pairs() {
+	if r.classes[headersClass] != nil && r.class(headersClass).isOriginal(goja.SymIterator, iterate) {
+		for _, p := range receiver[*headers](r, o, "[Symbol.iterator]").pairs() {
 			visit(p.name, p.value)
 		}
 		return
@@ -227,7 +227,8 @@ func (r *Realm) eachHeader(init goja.Value, visit func(name, text string)) {
 // newFetchedHeaders returns the immutable Headers of a fetched response. Its get and has methods are bound to it,
 // and accept any name.
 func (r *Realm) newFetchedHeaders(h *headers, fromContext bool) *goja.Object {
-	o := r.newInstance(r.class(headersClass).prototype, h)
+	o := r.rt.CreateObject(r.class(headersClass).prototype)
+	r.must(o.DefineDataPropertySymbol(fetchedKey, r.newOpaque(h), goja.FLAG_FALSE, goja.FLAG_FALSE, goja.FLAG_FALSE))
 	get := func(name string) goja.Value {
 		values, ok := h.fields[strings.ToLower(name)]
 		switch value := strings.Join(values, ", "); {
