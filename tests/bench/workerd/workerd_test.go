@@ -1,9 +1,11 @@
 //go:build linux
 
-// Package workerd compares the CPU time of loaders with that of workerd, the runtime of Cloudflare
-// Workers. It takes about five minutes, and needs wrk, redis-server, Rust and serde's derive feature:
+// Package workerd compares cocache's CPU time with that of workerd, the runtime of Cloudflare Workers:
+// for the whole job of a cache, and for loaders alone. It needs wrk, redis-server, Varnish, nginx, Rust
+// and serde's derive feature:
 //
 //	npm ci --prefix tests/bench/workerd
+//	go test -C tests/bench ./workerd -v -timeout 20m -run TestWholeJob -job-results JOB.md
 //	go test -C tests/bench ./workerd -v -timeout 20m -results RESULTS.md
 //
 // A missed target is marked in the printed table and does not fail the test.
@@ -60,14 +62,14 @@ type suite struct {
 	table           harness.Table
 }
 
-func TestBesideWorkerd(t *testing.T) {
-	prereq.OptIn(t, *results != "", "-results FILE")
-	s := &suite{binary: *binary, origin: startOrigin(t)}
+// newSuite finds workerd and Rust, and builds cocache-run.
+func newSuite(t *testing.T) *suite {
 	programs, _ := filepath.Glob(prereq.NodeModules(t, ".") + "/@cloudflare/workerd-*/bin/workerd") // the pattern is valid
 	if len(programs) != 1 {
 		t.Fatalf("found the workerd programs %q", programs)
 	}
-	if s.workerd = programs[0]; s.binary == "" {
+	s := &suite{binary: *binary, workerd: programs[0]}
+	if s.binary == "" {
 		s.binary = harness.Build(t)
 	}
 	prereq.Rust(t)
@@ -75,6 +77,21 @@ func TestBesideWorkerd(t *testing.T) {
 		t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 		t.Setenv("CARGO_BUILD_TARGET", "wasm32-unknown-unknown") // it has no library for WASI
 	}
+	return s
+}
+
+// heading returns the start of a report: its command, the versions, and the method from a file of testdata.
+func (s *suite) heading(t *testing.T, title, flags, method string) string {
+	versions := servicetest.Shell{}.Run(t, "sh", "-c", `"$0" --version; rustc --version | cut -d ' ' -f 1,2`, s.workerd)
+	return fmt.Sprintf("# %s\n\n`go test -C tests/bench ./workerd -v -timeout 20m %s` with %s, %s on %d %s CPUs.\n\n%s",
+		title, flags, strings.Join(strings.Split(strings.TrimSpace(versions), "\n"), ", "), runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
+		strings.ReplaceAll(servicetest.ReadFile(t, "testdata/"+method), "ROUNDS", fmt.Sprint(*rounds)))
+}
+
+func TestBesideWorkerd(t *testing.T) {
+	prereq.OptIn(t, *results != "", "-results FILE")
+	s := newSuite(t)
+	s.origin = startOrigin(t)
 	s.modules = map[string]string{
 		rust:    s.buildModule(t, "rust", "loader.rs", "cp $SOURCE loader.rs"),
 		structs: s.buildModule(t, "rust", "structs.rs", `cp $SOURCE loader.rs; sed -i '/^serde_json/a serde = { version = "1", features = ["derive"] }' Cargo.toml`),
@@ -84,10 +101,7 @@ func TestBesideWorkerd(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) { s.compare(t, w.name, w.targets) })
 	}
 	t.Run("opening", s.opening)
-	versions := servicetest.Shell{}.Run(t, "sh", "-c", `"$0" --version; rustc --version | cut -d ' ' -f 1,2`, s.workerd)
-	page := fmt.Sprintf("# Loaders beside workerd\n\n`go test -C tests/bench ./workerd -v -timeout 20m -results RESULTS.md` with %s, %s on %d %s CPUs.\n\n%s\n%s",
-		strings.Join(strings.Split(strings.TrimSpace(versions), "\n"), ", "), runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
-		strings.ReplaceAll(servicetest.ReadFile(t, "testdata/method.md"), "ROUNDS", fmt.Sprint(*rounds)), s.table.Measurements())
+	page := s.heading(t, "Loaders beside workerd", "-results RESULTS.md", "method.md") + "\n" + s.table.Measurements()
 	t.Logf("\n%s", &s.table)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
@@ -105,8 +119,13 @@ func (s *suite) buildModule(t *testing.T, template, source, prepare string) stri
 func (s *suite) bundle(t *testing.T, workload string) string {
 	source, err := filepath.Abs("testdata/" + workload + ".js")
 	harness.Check(t, err)
-	entry := harness.WriteFile(t, "entry.js", fmt.Sprintf(`import { work } from %q
+	return s.build(t, fmt.Sprintf(`import { work } from %q
 		export default { load: async (key, ctx) => ctx.bytes(await work(%q)), fetch: async () => new Response(await work(%[2]q)) }`, source, s.origin.URL()))
+}
+
+// build bundles a module, and returns the bundle's path.
+func (s *suite) build(t *testing.T, source string) string {
+	entry := harness.WriteFile(t, "entry.js", source)
 	servicetest.Shell{}.Run(t, s.binary, "loader", "build", entry)
 	return filepath.Dir(entry) + "/entry.bundle.js"
 }

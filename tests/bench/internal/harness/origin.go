@@ -47,6 +47,9 @@ func StartCustomOrigin(t *testing.T, serve http.HandlerFunc) *Origin {
 	return o
 }
 
+// AsOrigin lets a cache stand in front of the server. Its requests are not counted.
+func (s *Server) AsOrigin() *Origin { return &Origin{address: s.Address} }
+
 // URL returns the URL of the origin, without a path.
 func (o *Origin) URL() string {
 	return "http://" + o.address
