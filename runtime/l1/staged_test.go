@@ -1,6 +1,7 @@
 package l1
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -289,6 +290,32 @@ func TestLargeEntriesWhileTheirSlotMigrates(t *testing.T) {
 	}
 }
 
+func TestLargeEntriesThroughSentinel(t *testing.T) {
+	t.Parallel()
+	primary := redistest.Start(t)
+	replica := redistest.StartReplica(t, primary)
+	sentinel := redistest.StartSentinel(t, primary)
+	w := worldAt(t, primary.Addr)
+	_, n := openAt(t, watched(), sentinel.Addr)
+	w.storeEach(n, "")
+	bulk := value(strings.Repeat(largePayload, 1+bulkFrom/len(largePayload))) // for the other connections
+	bulk.TTL = policy.Forever
+	mustSucceed(t, n.Put(ctx, "bulk", bulk))
+	if w.entry("bulk").Payload != bulk.Body.Payload {
+		t.Error("the bulk transfer has stored another value")
+	}
+	renames := "cmdstat_rename:calls=" + strconv.Itoa(2*(len(storingWrites)+1)) + ","
+	if stats := primary.Do(t, "INFO", "commandstats"); !strings.Contains(stats, renames) {
+		t.Errorf("want every write to be staged:\n%s", stats)
+	}
+	replica.Await(t, ":-1", "PTTL", prefix+"bulk")
+	for _, key := range append(slices.Collect(maps.Keys(storingWrites)), "bulk") {
+		if replica.Do(t, "GET", prefix+key) != primary.Do(t, "GET", prefix+key) {
+			t.Errorf("%s differs on the replica", key)
+		}
+	}
+}
+
 func TestPutThatFailsInABatchRunsOnce(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
@@ -320,25 +347,62 @@ func TestPutThatFailsInABatchRunsOnce(t *testing.T) {
 	}
 }
 
-func TestConcurrentPutsShareAScriptAndAFrame(t *testing.T) {
+func TestConcurrentPutsShareFrames(t *testing.T) {
 	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
+		const puts = 200
 		next := w.hear()
 		tap.Slow(wire.All, 2*time.Millisecond)
-		w.put("slow", value("v")) // after a slow round trip, a batch waits for its predecessor
-		next()
 		var callers sync.WaitGroup
-		for _, key := range []string{"a", "b", "c", "d"} {
+		start := make(chan struct{})
+		for i := range puts {
 			callers.Go(func() {
+				key := strconv.Itoa(i)
+				<-start
 				if err := w.a.Put(ctx, key, value(key)); err != nil || w.entry(key).Payload != key {
 					t.Errorf("put %s: %v", key, err)
 				}
 			})
-			synctest.Wait()
+		}
+		synctest.Wait()
+		close(start)
+		callers.Wait()
+		frames, told := 0, map[string]bool{}
+		for ; len(told) < puts; frames++ {
+			for _, key := range next().Keys {
+				told[key] = true
+			}
+		}
+		if frames >= puts {
+			t.Errorf("%d puts have published %d frames", puts, frames)
+		}
+	})
+}
+
+func TestWriteDoesNotWaitForAnother(t *testing.T) {
+	bubble(t, Options{}, func(w *world, tap *wire.Wire) {
+		tap.Slow(wire.All, time.Millisecond)
+		put := func(key string) time.Duration {
+			began := time.Now()
+			if err := w.a.Put(ctx, key, value(key)); err != nil {
+				t.Error(err)
+			}
+			return time.Since(began)
+		}
+		var callers sync.WaitGroup
+		for range 128 { // the library pipelines on a connection only after two commands have met there
+			callers.Go(func() { w.a.PutAll(ctx, []KeyFill{{Key: "x", Fill: value("v")}, {Key: "y", Fill: value("v")}}) })
 		}
 		callers.Wait()
-		if first, second := next().Keys, next().Keys; !slices.Equal(first, []string{"a"}) || !slices.Equal(second, []string{"b", "c", "d"}) {
-			t.Errorf("frames with %q and %q", first, second)
+		alone := put("first")
+		for _, key := range []string{"a", "b", "c"} {
+			callers.Go(func() {
+				if took := put(key); took > alone {
+					t.Errorf("put %s took %v, but %v without other puts", key, took, alone)
+				}
+			})
+			time.Sleep(alone / 10)
 		}
+		callers.Wait()
 	})
 }
 

@@ -29,7 +29,9 @@ type Publisher struct {
 
 // NewPublisher returns a publisher whose writes are limited by bulk.
 func (b *Broadcaster) NewPublisher(namespace string, node entry.NodeID, bulk transport.BulkLimiter) *Publisher {
-	return &Publisher{Channel: b.opts.KeyPrefix + "inv:" + namespace, Node: node, Sender: frame.NewSender(time.Now()), owner: b, bulk: bulk}
+	p := &Publisher{Channel: b.opts.KeyPrefix + "inv:" + namespace, Node: node, Sender: frame.NewSender(time.Now()), owner: b, bulk: bulk}
+	p.writes.Eager = true // a wait for the previous batch would double the latency of a distant Redis
+	return p
 }
 
 // StartFleetPulse returns a publisher that, in a cluster, sends an additional pulse on a channel that

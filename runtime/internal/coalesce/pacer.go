@@ -17,13 +17,16 @@ const (
 // server less for each request. The zero value is ready for concurrent use.
 type Pacer[T, R any] struct {
 	Group[T, R]
+	// Eager turns the wait off, for requests whose latency is all that their caller sees.
+	Eager bool
+
 	slow     atomic.Bool // the last round trip was
 	previous atomic.Pointer[chan struct{}]
 }
 
 // Send is [Group.Send].
 func (p *Pacer[T, R]) Send(b *Batch[T, R], send func([]T) ([]R, []error)) {
-	if previous := p.previous.Load(); b.Shared && previous != nil && p.slow.Load() {
+	if previous := p.previous.Load(); b.Shared && !p.Eager && previous != nil && p.slow.Load() {
 		timer := time.NewTimer(maxWait)
 		select {
 		case <-*previous:
