@@ -26,6 +26,6 @@ func (conn *Conn) StagingKey(key string) string {
 func (conn *Conn) PauseStaging(refusal error) {
 	if conn.owner.stagingPausedAt.Swap(new(time.Now())) == nil {
 		conn.owner.opts.Logger.Info("Redis refused to store a large value through a temporary key; such values pass through scripts "+
-			"until it accepts one, which costs Redis more time; check that the ACL allows RENAME", "error", refusal)
+			"until it accepts one, which costs Redis more time; check that it has free memory, and that the ACL allows RENAME", "error", refusal)
 	}
 }
