@@ -64,6 +64,14 @@ groups:
             $labels.job | query }}{{ if $i }},{{ else }} The largest in the metrics:{{ end }}
             {{ $tenant.Labels.tenant }} {{ $tenant.Value | humanize1024 }}B{{ end }}
 
+      # Such evictions keep Redis below the mark of CocacheRedisAlmostFull.
+      - alert: CocacheRedisTooSmall
+        expr: sum by (job) (increase(cocache_maxmemory_evicted_bytes_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Caches have evicted {{ $value | humanize1024 }}B in an hour, because Redis has neared its maxmemory"
+          description: *largest-tenants
+
       - alert: CocacheRedisEvicting
         expr: max by (job) (rate(cocache_redis_evicted_keys_total[5m])) > 0
         for: 10m
@@ -263,7 +271,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The storage quota of {{ $labels.cocache_namespace }} refuses new data"
-          description: A store is full, or a cache cannot evict enough and sends more reads to its origin. Raise storage.max-bytes, or delete keys.
+          description: A store is full, or a cache cannot evict enough and sends more reads to its origin. Raise storage.max-bytes, or delete keys. Caches also refuse new data at 95% of Redis's maxmemory.
 
       - alert: CocacheReplicationDown
         expr: cocache_replication_up == 0

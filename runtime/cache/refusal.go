@@ -3,6 +3,7 @@ package cache
 // This file handles loaded results that step 5 does not send to L1.
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/cocache/cocache/runtime/diagnosis/cause"
@@ -13,11 +14,14 @@ import (
 
 // overQuota reports whether Options.Reserve refuses the loaded result.
 func (l *load) overQuota() bool {
-	isOver := l.reserve != nil && l.value.TTL != policy.Off && l.reserve(l.sizeOf(l.key, l.value)) != nil
-	if isOver {
-		l.because(cause.Setting.With(storageQuota))
+	if l.reserve == nil || l.value.TTL == policy.Off {
+		return false
 	}
-	return isOver
+	err := l.reserve(l.sizeOf(l.key, l.value))
+	if err != nil {
+		l.because(cmp.Or(cause.Of(err), cause.Setting.With(storageQuota)))
+	}
+	return err != nil
 }
 
 // refuseFill keeps a loaded result out of L1. Its callers still get it.

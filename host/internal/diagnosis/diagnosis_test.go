@@ -309,3 +309,20 @@ func TestErrorsIncludeFailedWrites(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestEvictionsNameTheLimitThatCausesThem(t *testing.T) {
+	for name, c := range map[string]struct {
+		why          fleetstats.Circumstances
+		code, advice string
+	}{
+		"quota":     {fleetstats.Circumstances{EvictsAtQuota: true}, "quota-too-small", "raise storage.max-bytes"},
+		"maxmemory": {fleetstats.Circumstances{EvictsAtQuota: true, EvictsForRedis: true}, "evictions", "raise Redis's maxmemory"},
+	} {
+		ns := cacheWith(500, cause.Evicted)
+		ns.Circumstances = c.why
+		findings := serviceWith(fleetstats.View{}).Of(ns).Findings
+		if len(findings) != 1 || findings[0].Code != c.code || !strings.Contains(findings[0].Advice, c.advice) {
+			t.Errorf("%s: %+v", name, findings)
+		}
+	}
+}

@@ -23,8 +23,6 @@ const (
 	minFaultCost = 0.05
 	// minRepeats is the count from which a key, or an entry of the log of invalidations, is named.
 	minRepeats = 3
-
-	storageQuota = "storage.max-bytes"
 )
 
 func (e *examination) findMisses() {
@@ -75,12 +73,7 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 		e.describeInvalidations(f)
 		return "miss invalidated keys", minCost
 	case cause.Evicted:
-		if e.Circumstances.EvictsAtQuota {
-			e.describeSmallQuota(f)
-			return "miss keys that the cache has evicted, because " + e.setting(storageQuota) + " is too small for its traffic", minCost
-		}
-		e.describeEvictions(f)
-		return "miss keys that Redis has evicted or lost before the end of their TTL", minCost
+		return e.describeEvictions(f), minCost
 	case cause.Variant:
 		f.Code = "variants"
 		f.Evidence = []string{"A header does so if the origin's Vary or the route's vary names it, or if the origin states no lifetime."}
@@ -109,7 +102,7 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 		if subject == storageQuota {
 			f.Evidence = []string{"A cache evicts to make room, unless values arrive too fast for that, one value is too large, " +
 				"or tombstones, tags and deployed code fill the quota.", e.growth()}
-			f.Advice = e.storeLess()
+			f.Advice = e.storeLess() + f.Advice
 			return unstored + "the namespace has reached " + e.setting(subject), minFaultCost
 		}
 		return unstored + "their loads exceed " + e.setting(subject), minFaultCost
@@ -335,35 +328,4 @@ func (e *examination) senders(matches func(tenantlog.Invalidation) bool) string 
 		return ""
 	}
 	return "Most of the invalidations in the log come from " + slices.MaxFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return cmp.Compare(counts[a], counts[b]) }) + "."
-}
-
-// describeSmallQuota rests on the misses of evicted keys, so a cache that evicts only what nobody reads has no finding.
-func (e *examination) describeSmallQuota(f *Finding) {
-	f.Code, f.suspects = "quota-too-small", ofSettings
-	if evicted := e.Traffic.EvictedBytes; evicted > 0 {
-		f.Evidence = []string{"It has evicted " + size(int64(evicted)) + " in the last minute."}
-	}
-	f.Evidence = append(f.Evidence, e.growth())
-	f.Advice = e.storeLess()
-}
-
-// storeLess begins with what a tenant can do whatever its plan allows.
-func (e *examination) storeLess() string {
-	advice := "Store less: have the loader return only the fields that clients need, and mark large values that are seldom read as no-store. "
-	if e.Engine == "http" {
-		advice = "Store less: have the origin send Cache-Control: no-store with large files that are seldom read, " +
-			"and avoid copies of one response with the route's query.ignore. "
-	}
-	return advice + e.raise(storageQuota)
-}
-
-func (e *examination) describeEvictions(f *Finding) {
-	f.Code, f.suspects = "evictions", 0
-	f.Evidence = []string{"Redis evicts keys when it is full, and loses them in a restart or a flush.", e.service.Redis.state(), e.growth()}
-	if e.service.Redis.IsFull() {
-		f.Advice = "Raise Redis's maxmemory, or store less."
-		e.service.Redis.describeOtherData(f)
-	} else if e.service.Redis != nil {
-		f.Evidence[0] = "Redis is neither full nor evicting keys now. It also loses them in a restart or a flush, and when a client deletes them."
-	}
 }

@@ -13,6 +13,8 @@ import (
 const (
 	// fullShare is the part of maxmemory from which Redis counts as full, as on the page and in the alerts.
 	fullShare = 0.9
+	// madeRoomShare is a little below the part down to which caches evict near that limit.
+	madeRoomShare = 0.75
 	// fillerShare is the part of the used memory from which one owner counts as the cause.
 	fillerShare = 0.4
 	// minOwnerShare is the part from which an owner is mentioned.
@@ -46,6 +48,11 @@ func (o Owner) String() string {
 // IsFull reports whether Redis evicts, or is near its limit.
 func (r *Redis) IsFull() bool {
 	return r != nil && r.MaxBytes > 0 && (float64(r.UsedBytes) >= fullShare*float64(r.MaxBytes) || r.EvictionsPerSecond > 0)
+}
+
+// mayHaveMadeRoom reports whether Redis is as full as caches leave it when they evict near its limit.
+func (r *Redis) mayHaveMadeRoom() bool {
+	return r != nil && r.MaxBytes > 0 && r.Policy == "noeviction" && float64(r.UsedBytes) >= madeRoomShare*float64(r.MaxBytes)
 }
 
 // used estimates the used memory of all primaries.
@@ -99,8 +106,8 @@ func (r *Redis) finding() *Finding {
 	if found {
 		f.Code = "tenant-fills-redis"
 		f.Summary = "One tenant fills Redis. " + r.describe(filler)
-		f.Advice = fmt.Sprintf("Raise Redis's maxmemory, or lower storage.max-bytes in the plan of %s. A lower quota removes no data: "+
-			"invalidate-all empties a cache, and a store's keys must be deleted.", filler.Name)
+		f.Advice = fmt.Sprintf("Raise Redis's maxmemory, or lower storage.max-bytes in the plan of %s. A cache then evicts, "+
+			"but a store's keys must be deleted.", filler.Name)
 		others = others[1:]
 	}
 	for _, o := range others[:min(len(others), maxNamed)] {

@@ -78,6 +78,9 @@ type Storage struct {
 	Refused   uint64 `json:"refused"`   // writes and fills
 	// EvictedBytes were in entries that could still be served. The instance that evicts them counts them.
 	EvictedBytes uint64 `json:"evictedBytes"`
+	// These say why the cache has evicted lately: at its quota, or near Redis's maxmemory.
+	EvictsAtQuota  bool `json:"-"`
+	EvictsForRedis bool `json:"-"`
 }
 
 // Loader are the engine's. Fields and their order are those that engines tell.

@@ -76,7 +76,8 @@ func storageWith(f, g *Storage, c counter, now gauge) *Storage {
 	}
 	f, g = cmp.Or(f, &Storage{}), cmp.Or(g, &Storage{})
 	return &Storage{MaxBytes: now(f.MaxBytes, g.MaxBytes), UsedBytes: now(f.UsedBytes, g.UsedBytes),
-		Measured: f.Measured || g.Measured, Refused: c(f.Refused, g.Refused), EvictedBytes: c(f.EvictedBytes, g.EvictedBytes)}
+		Measured: f.Measured || g.Measured, Refused: c(f.Refused, g.Refused), EvictedBytes: c(f.EvictedBytes, g.EvictedBytes),
+		EvictsAtQuota: f.EvictsAtQuota || g.EvictsAtQuota, EvictsForRedis: f.EvictsForRedis || g.EvictsForRedis}
 }
 
 func loaderWith(f, g *Loader, c counter, now gauge) *Loader {

@@ -101,21 +101,16 @@ type Circumstances struct {
 	// See the methods of originstats.Meter with these names.
 	Lockout       *originstats.Lockout `json:"lockout,omitempty"`
 	LoaderStarted bool                 `json:"loaderStarted,omitempty"`
-	// EvictsAtQuota is derived from the figures. It outlasts the minute, because a quiet cache evicts less often than that.
-	EvictsAtQuota bool `json:"evictsAtQuota,omitempty"`
-}
-
-// evictsAtQuota reports whether a cache has evicted, and is still nearly as full as an eviction leaves it. If it
-// is emptier, its entries were lost or were evicted for another reason. s may be nil.
-func evictsAtQuota(s *figures.Storage) bool {
-	return s != nil && s.EvictedBytes > 0 && s.UsedBytes >= s.MaxBytes/5*2
+	// See figures.Storage. These outlast the minute, because a quiet cache evicts less often than that.
+	EvictsAtQuota  bool `json:"evictsAtQuota,omitempty"`
+	EvictsForRedis bool `json:"evictsForRedis,omitempty"`
 }
 
 // reading is what a report needs of a namespace's figures.
 type reading struct {
-	usage         // whose activity is the total since the namespace was opened
-	at            time.Time
-	evictsAtQuota bool
+	usage   // whose activity is the total since the namespace was opened
+	at      time.Time
+	storage *figures.Storage // nil without a quota
 }
 
 // next returns the reading of a sample. last is the one before, or zero.
@@ -127,7 +122,7 @@ func (last reading) next(s *Sample, now time.Time) reading {
 		s.Figures = s.ReadFigures()
 	}
 	f := s.Figures
-	return reading{usage{activityOf(f, s.Answers), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now, evictsAtQuota(f.Storage)}
+	return reading{usage{activityOf(f, s.Answers), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now, f.Storage}
 }
 
 // Source describes this instance, and finds the others.
@@ -271,7 +266,9 @@ func (m *Monitor) measure(endPeriod bool) *report {
 		}
 		read := earlier[s.Serial].next(&s, now)
 		readings[s.Serial] = read
-		s.EvictsAtQuota = read.evictsAtQuota
+		if read.storage != nil {
+			s.EvictsAtQuota, s.EvictsForRedis = read.storage.EvictsAtQuota, read.storage.EvictsForRedis
+		}
 		if read.activity != (activity{}) {
 			counted[s.Serial] = read.activity
 		}

@@ -55,6 +55,7 @@ func (n *Namespace) addOrigins(rows []originstats.Row) {
 func (c *Circumstances) add(other Circumstances) {
 	c.LoaderStarted = c.LoaderStarted || other.LoaderStarted
 	c.EvictsAtQuota = c.EvictsAtQuota || other.EvictsAtQuota
+	c.EvictsForRedis = c.EvictsForRedis || other.EvictsForRedis
 	if c.Lockout == nil || other.Lockout == nil {
 		c.Lockout = cmp.Or(c.Lockout, other.Lockout)
 		return

@@ -122,3 +122,22 @@ func TestSuspendedCacheKeepsItsValues(t *testing.T) {
 		}
 	})
 }
+
+func TestFiguresSayWhyACacheEvicts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		redis := newRedis(t)
+		q, _ := evicting(redis, math.MaxInt64)
+		expect := func(when string, measured int64, atQuota, forRedis bool) {
+			redis.scan = func() int64 { return measured }
+			measure(t, when, q)
+			if f := q.Figures(); f.EvictsAtQuota != atQuota || f.EvictsForRedis != forRedis {
+				t.Errorf("%s: %+v", when, f)
+			}
+		}
+		CountEvicted([]*Quota{q}, "ns", 100)
+		expect("maxmemory", 2000, false, true)
+		time.Sleep(evictionMemory)
+		expect("quota", 3000, true, false)
+		expect("flush", 100, false, false)
+	})
+}

@@ -36,6 +36,7 @@ import (
 	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/host/internal/tenants/eviction"
 	"github.com/cocache/cocache/host/telemetry/figures"
+	"github.com/cocache/cocache/runtime/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -47,6 +48,8 @@ const (
 	maxRefusalAge = 50 * time.Millisecond
 	// retryDelay is how long writes do not wait for a report after one has failed.
 	retryDelay = time.Second
+	// evictionMemory is how long an eviction near Redis's maxmemory counts as the cause of misses.
+	evictionMemory = time.Hour
 )
 
 var (
@@ -102,6 +105,10 @@ type meter struct {
 	nextCleanup  time.Time // none begins earlier
 	staysFull    bool      // the last cleanup could not get below the high mark
 
+	// For the diagnosis.
+	hasEvictedAtQuota bool
+	evictedForRedisAt time.Time
+
 	suspendFor     time.Duration // the tombstone-ttl of a versioned cache; otherwise 0
 	floorDroppedAt time.Time     // by any instance
 }
@@ -144,7 +151,7 @@ func (q *Quota) reserve(bytes int64, p purpose) error {
 		if p != forPrediction {
 			q.refused++
 		}
-		return &problem.QuotaError{MaxBytes: q.maxBytes, NeededBytes: bytes, RedisIsFull: true}
+		return cause.Mark(&problem.QuotaError{MaxBytes: q.maxBytes, NeededBytes: bytes, RedisIsFull: true}, cause.FillFailed)
 	}
 	for isRepeated := false; ; isRepeated = true {
 		decided, err := q.tryReserve(bytes, p, isRepeated)
@@ -227,16 +234,20 @@ func (q *Quota) Figures() *figures.Storage {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: q.shared.used + q.unreported,
-		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused, EvictedBytes: q.evictedBytes}
+	used := q.shared.used + q.unreported
+	isStillFull := used >= q.maxBytes/5*2 // an eviction leaves about half, so a cache with less has lost its entries
+	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: used,
+		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused, EvictedBytes: q.evictedBytes,
+		EvictsAtQuota: q.hasEvictedAtQuota && isStillFull, EvictsForRedis: time.Since(q.evictedForRedisAt) < evictionMemory}
 }
 
 // CountEvicted adds bytes that were evicted for another reason than a quota to the namespace's figures, if it is among quotas.
 func CountEvicted(quotas []*Quota, namespace string, bytes int64) {
 	for _, q := range quotas {
-		if q.namespace == namespace {
+		if q.namespace == namespace && bytes > 0 {
 			q.mu.Lock()
 			q.evictedBytes += uint64(bytes)
+			q.evictedForRedisAt = time.Now()
 			q.mu.Unlock()
 		}
 	}

@@ -37,6 +37,7 @@ tests:
       - { series: 'cocache_storage_bytes', values: 90x20 91x20 }
       - { series: 'cocache_storage_max_bytes', values: 100x41 }
       - { series: 'cocache_storage_refused_total', values: 7x20 8+1x20 }
+      - { series: 'cocache_maxmemory_evicted_bytes_total', values: 0x20 1000x20 }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 20m, exp_samples: [] }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -67,6 +68,7 @@ tests:
           - { labels: '{alertname="CocacheDeploymentBehind"}', value: 1 }
           - { labels: '{alertname="CocacheQuotaAlmostFull"}', value: 1 }
           - { labels: '{alertname="CocacheQuotaFull"}', value: 1 }
+          - { labels: '{alertname="CocacheRedisTooSmall"}', value: 1 }
 
   - name: a rollout, a slow poll and regions with their own configurations are no problem
     interval: 1m
