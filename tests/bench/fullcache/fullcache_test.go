@@ -200,6 +200,7 @@ func TestFullCache(t *testing.T) {
 	alone.startCocache(t, 0)
 	crowded.startCocache(t, *otherKeys)
 
+	began := time.Now()
 	var replays sync.WaitGroup
 	for _, s := range []*side{nginx, alone, crowded} {
 		replays.Go(func() {
@@ -209,6 +210,7 @@ func TestFullCache(t *testing.T) {
 		})
 	}
 	replays.Wait()
+	took := time.Since(began)
 	if t.Failed() {
 		return
 	}
@@ -219,7 +221,7 @@ func TestFullCache(t *testing.T) {
 	}
 	page := fmt.Sprintf(report, "`go test -C tests/bench ./fullcache -v -results RESULTS.md`", runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
 		nginx.row()+alone.row()+crowded.row(), quota>>20, tr.files, workingSet>>20, zipfExponent, 100*shiftShare, shiftPeriod.Seconds(),
-		perSecond, warmUp.Seconds(), measured.Seconds(), samplePeriod.Seconds(), (warmUp+measured).Seconds()/crowded.scans(t))
+		perSecond, warmUp.Seconds(), measured.Seconds(), took.Seconds(), samplePeriod.Seconds(), (warmUp+measured).Seconds()/crowded.scans(t))
 	t.Logf("\n%s\n%s", page, &targets)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
@@ -237,6 +239,7 @@ const report = `# A full cache
 - The working set has %d files and %d MiB. Their sizes are log-normal with a mean of 25 kB, their bytes are random, and they may be cached for a year.
 - Popularity follows Zipf's law with the exponent %v, whatever the size. New files replace %v %% of the working set every %v s.
 - All caches get the same seeded trace at the same time, at %d requests per second. After %v s to fill them, the next %v s count. A hit is a request that does not reach the origin.
+- A busy machine can delay the requests. This run took %.0f s.
 - Space is what the cache really takes, sampled every %v s: the disk blocks of nginx's files, or the growth of Redis's ` + "`used_memory`" + `. nginx removes files only after it has exceeded its limit. Redis's allocator rounds sizes up, which the quota does not count.
-- The other keys belong to namespaces that are not open. A cache evicts once per scan of all keys, and there was one about every %.0f s beside them. Scans pause in proportion to their duration, so a busy machine lengthens that.
+- The other keys belong to namespaces that are not open. A cache evicts once per scan of all keys, and there was one for about every %.0f s of the trace beside them. Scans pause in proportion to their duration, so a busy machine lengthens that.
 `

@@ -51,6 +51,13 @@ func (q *Quota) fillsFast() bool {
 	return q.Evict != nil && !q.staysFull && q.lead > q.maxBytes/steps
 }
 
+// outrunsScans reports whether the cache fills so fast that its marks can go no lower.
+func (q *Quota) outrunsScans() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.Evict != nil && !q.staysFull && q.lead >= q.maxBytes/4
+}
+
 // cleanUp frees space in the caches that the scan has found full. It returns their jobs by namespace.
 func (m *Monitor) cleanUp(ctx context.Context, quotas []*Quota, stored map[string]int64, survey *eviction.Survey) map[string]*eviction.Job {
 	began, jobs := time.Now(), map[string]*eviction.Job{}

@@ -141,3 +141,25 @@ func TestFiguresSayWhyACacheEvicts(t *testing.T) {
 		expect("flush", 100, false, false)
 	})
 }
+
+func TestLongScansRestUnlessACacheOutrunsThem(t *testing.T) {
+	for refused, rests := range map[int64]bool{0: true, 400: true, 800: false} {
+		synctest.Test(t, func(t *testing.T) {
+			redis := newRedis(t)
+			q, _ := evicting(redis, math.MaxInt64)
+			reserve(t, q, 3200)
+			_ = q.Reserve(refused)
+			redis.scan = func() int64 {
+				time.Sleep(10 * time.Second)
+				return 3200
+			}
+			if done, err := (&Monitor{Redis: redis}).scan(t.Context(), []*Quota{q}); !done {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if done, err := (&Monitor{Redis: redis}).scan(t.Context(), []*Quota{q}); done == rests || err != nil {
+				t.Errorf("with %d refused bytes, another instance scans a second later: %t, %v", refused, done, err)
+			}
+		})
+	}
+}

@@ -20,6 +20,7 @@ const (
 	tick = 250 * time.Millisecond
 	// minRest is the shortest pause between two scans in the whole fleet. A longer scan is followed
 	// by a pause of its own length. While a cache is filling fast, only the second rule applies.
+	// While one outruns the scans, there is no pause.
 	minRest = time.Second
 	// settleTime lets writes that were reported before a scan began reach Redis, so that it sees them.
 	settleTime = 250 * time.Millisecond
@@ -87,7 +88,9 @@ func (m *Monitor) scan(ctx context.Context, quotas []*Quota) (done bool, _ error
 		began := time.Now()
 		scanErr = m.measure(ctx, id, quotas) // if the lease is lost, the scan ID still fences the result
 		rest = max(minRest, time.Since(began))
-		if slices.ContainsFunc(quotas, (*Quota).fillsFast) {
+		if slices.ContainsFunc(quotas, (*Quota).outrunsScans) {
+			rest = 0 // the scan's own pauses still leave Redis most of its time
+		} else if slices.ContainsFunc(quotas, (*Quota).fillsFast) {
 			rest = time.Since(began) - settleTime
 		}
 		m.nextScan = time.Now().Add(rest + tick) // every other instance asks for the lease before then
