@@ -33,9 +33,8 @@ import (
 )
 
 var (
-	results   = flag.String("results", "", "run the benchmark and write the report to this file")
-	binary    = flag.String("binary", "", "measure this cocache-run instead of building one")
-	otherKeys = flag.Int("other-keys", 1_000_000, "keys of other tenants in the second Redis; a multiple of 10,000")
+	results = flag.String("results", "", "run the benchmark and write the report to this file")
+	binary  = flag.String("binary", "", "measure this cocache-run instead of building one")
 )
 
 // samplePeriod shares no factor with the 10 s for which nginx's cache manager sleeps.
@@ -117,13 +116,13 @@ func (s *side) startCocache(t *testing.T, otherKeys int) {
 
 var scanCalls = regexp.MustCompile(`cmdstat_scan:calls=(\d+)`)
 
-// scans estimates how often the instances have walked through all keys, of which each SCAN examines about 1,000.
-func (s *side) scans(t *testing.T) float64 {
+// scanPeriod estimates the seconds of the trace for each walk through all keys, of which one SCAN examines about 1,000.
+func (s *side) scanPeriod(t *testing.T) float64 {
 	calls, err := strconv.ParseFloat(scanCalls.FindStringSubmatch(s.redis.Do(t, "INFO", "commandstats"))[1], 64)
 	harness.Check(t, err)
 	keys, err := strconv.ParseFloat(strings.Trim(s.redis.Do(t, "DBSIZE"), ":\r\n"), 64)
 	harness.Check(t, err)
-	return 1000 * calls / keys
+	return (warmUp + measured).Seconds() / (1000 * calls / keys)
 }
 
 // replay sends one request at a time, so that no miss waits for another. After a delay, it catches up.
@@ -195,14 +194,16 @@ func TestFullCache(t *testing.T) {
 	}
 	tr := newTrace()
 	nginx, alone := newSide(t, "nginx", tr), newSide(t, "cocache", tr)
-	crowded := newSide(t, fmt.Sprintf("cocache, beside %d other keys", *otherKeys), tr)
+	some, many := newSide(t, "cocache, beside 100,000 other keys", tr), newSide(t, "cocache, beside 1,000,000 other keys", tr)
+	sides := []*side{nginx, alone, some, many}
 	nginx.startNginx(t)
 	alone.startCocache(t, 0)
-	crowded.startCocache(t, *otherKeys)
+	some.startCocache(t, 100_000)
+	many.startCocache(t, 1_000_000)
 
 	began := time.Now()
 	var replays sync.WaitGroup
-	for _, s := range []*side{nginx, alone, crowded} {
+	for _, s := range sides {
 		replays.Go(func() {
 			if err := s.replay(tr); err != nil {
 				t.Errorf("%s: %v", s.name, err)
@@ -216,12 +217,12 @@ func TestFullCache(t *testing.T) {
 	}
 
 	var targets harness.Table
-	for _, s := range []*side{alone, crowded} {
+	for _, s := range sides[1:] {
 		targets.Target(s.name, fmt.Sprintf("%.1f %% hits", s.hitRatio()), fmt.Sprintf("nginx's %.1f %%", nginx.hitRatio()), s.hitRatio() >= nginx.hitRatio())
 	}
 	page := fmt.Sprintf(report, "`go test -C tests/bench ./fullcache -v -results RESULTS.md`", runtime.Version(), runtime.NumCPU(), runtime.GOARCH,
-		nginx.row()+alone.row()+crowded.row(), quota>>20, tr.files, workingSet>>20, zipfExponent, 100*shiftShare, shiftPeriod.Seconds(),
-		perSecond, warmUp.Seconds(), measured.Seconds(), took.Seconds(), samplePeriod.Seconds(), (warmUp+measured).Seconds()/crowded.scans(t))
+		nginx.row()+alone.row()+some.row()+many.row(), quota>>20, tr.files, workingSet>>20, zipfExponent, 100*shiftShare, shiftPeriod.Seconds(),
+		perSecond, warmUp.Seconds(), measured.Seconds(), took.Seconds(), samplePeriod.Seconds(), some.scanPeriod(t), many.scanPeriod(t))
 	t.Logf("\n%s\n%s", page, &targets)
 	harness.Check(t, os.WriteFile(*results, []byte(page), 0o644))
 }
@@ -241,5 +242,5 @@ const report = `# A full cache
 - All caches get the same seeded trace at the same time, at %d requests per second. After %v s to fill them, the next %v s count. A hit is a request that does not reach the origin.
 - A busy machine can delay the requests. This run took %.0f s.
 - Space is what the cache really takes, sampled every %v s: the disk blocks of nginx's files, or the growth of Redis's ` + "`used_memory`" + `. nginx removes files only after it has exceeded its limit. Redis's allocator rounds sizes up, which the quota does not count.
-- The other keys belong to namespaces that are not open. A cache evicts once per scan of all keys, and there was one for about every %.0f s of the trace beside them. Scans pause in proportion to their duration, so a busy machine lengthens that.
+- The other keys belong to namespaces that are not open. A cache evicts once per scan of all keys, and there was one for about every %.0f s of the trace beside 100,000, and every %.0f s beside 1,000,000. Scans pause in proportion to their duration, so a busy machine lengthens that.
 `
