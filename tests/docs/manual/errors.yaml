@@ -152,7 +152,7 @@ sections:
           The loader cannot load the key now. With `loaderCode: circuit-open`, the namespace's circuit breaker is open.
       storage-quota-exceeded:
         status: [507]
-        meaning: The namespace is over its storage quota. Delete keys, or raise `storage.max-bytes`. A cache soon evicts, and also gets this error while Redis is [nearly full](storage-quotas.md#a-full-redis).
+        meaning: The namespace is over its storage quota. Delete keys, or raise `storage.max-bytes`. A cache soon evicts, so retry there.
 
   - title: The service is unavailable
     intro: Retry later. After `starting` or `draining`, or without a connection, try another instance if you can.
