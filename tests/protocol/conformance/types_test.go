@@ -27,7 +27,7 @@ var types = []claim{
 				names = append(names, method.Name)
 			}
 			// Underlying is how the host wires a namespace. Neither a listener nor runtime/cocache offers it.
-			reads := strings.Fields("AtHand Backlog ClearLocal Close Contains Explain Get GetAll GetWith LoadUncached Members MembersWithin Page Peek Policy Read Retire Scan Size Stats Underlying WithMaxAge")
+			reads := strings.Fields("AtHand Backlog ClearLocal Close Contains ContainsEach Explain Get GetAll GetWith LoadUncached Members MembersWithin Page Peek Policy Read Retire Scan Size Stats Underlying WithMaxAge")
 			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(reads, name) })
 			if got := strings.Join(names, " "); got != writes {
 				w.Errorf("%T offers %s, want %s", value, got, writes)
