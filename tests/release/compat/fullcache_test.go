@@ -44,8 +44,15 @@ func TestRollingUpgradeWithAFullCache(t *testing.T) {
 	}
 
 	replace(all[0])
-	for i := range 2 * fitting { // the old instance finds the room that the new one makes
-		old.await(put(fmt.Sprint("new-", i), 1))
+	// Both builds get writes, because an instance without any notices a full cache only at a routine scan.
+	for i := range fitting {
+		attempt := 0
+		servicetest.Eventually(t, "the old instance finds the room that the new one makes", func() bool {
+			attempt++
+			_, _ = u.of(all[0]).try(put(fmt.Sprint("new-", i), attempt)) // which may be refused too
+			_, err := old.try(put(fmt.Sprint("old-", i), 1))
+			return err == nil
+		})
 	}
 	evicted := 0
 	for i := range fitting {
