@@ -95,7 +95,7 @@ func TestMeasuredExcessCausesOneScan(t *testing.T) {
 		redis := newRedis(t)
 		q, _ := evicting(redis, 0) // full of tombstones
 		redis.scan = func() int64 { return 3000 }
-		measure(t, "only measures", New(redis, "ns", 3200, nil))
+		measure(t, "measures", New(redis, "ns", 3200, nil))
 		q.report(t.Context())
 		if !q.scanDue() {
 			t.Error("no scan is due for a cache that another instance has left full")
