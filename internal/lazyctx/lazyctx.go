@@ -163,8 +163,18 @@ func (c *Context) Value(key any) any {
 			return value
 		}
 	}
+	if c.isDetached && isCauseKey(key) {
+		return nil
+	}
 	return c.parent.Value(key)
 }
+
+// isCauseKey reports whether key is the private one with which package context looks for a cause. A view has no other.
+func isCauseKey(key any) bool { return canceled.Value(key) != nil }
+
+// String keeps package fmt from reading the fields of c and its owner, which other goroutines change. Mocks and logs
+// print their arguments.
+func (*Context) String() string { return "lazyctx.Context" }
 
 // WithValue is context.WithValue, but keeps a chain of Contexts whole.
 func WithValue(parent context.Context, key, value any) context.Context {
@@ -177,6 +187,8 @@ type valueContext struct {
 }
 
 func (v *valueContext) lazyContext() *Context { return contextOf(v.Context) }
+
+func (*valueContext) String() string { return "lazyctx.WithValue" }
 
 func (v *valueContext) Value(key any) any {
 	if key == v.key {

@@ -2,9 +2,13 @@ package lazyctx
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"runtime"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -160,4 +164,62 @@ func TestOnDueReplacesTheEnd(t *testing.T) {
 			t.Errorf("after Close: %d calls, and it reports %v", calls.Load(), stopped)
 		}
 	})
+}
+
+// endedByItself ends without its parent, as a context that merges two others may.
+type endedByItself struct{ context.Context }
+
+func (endedByItself) Err() error { return context.DeadlineExceeded }
+
+func TestDetachedContextHidesTheCauseOfItsParent(t *testing.T) {
+	reader, leave := context.WithCancelCause(t.Context())
+	var c Context
+	c.BeginDetached(reader)
+	leave(errors.New("the reader has left"))
+	got, want := context.Cause(endedByItself{&c}), context.Cause(endedByItself{context.WithoutCancel(reader)})
+	if got != want {
+		t.Errorf("the cause is %q; want %q", got, want)
+	}
+}
+
+func TestPrintingReadsNoState(t *testing.T) {
+	owner := &struct {
+		Context
+		key string
+	}{key: "private"}
+	owner.Begin(t.Context())
+	for _, ctx := range []context.Context{owner, WithValue(owner, testKey(0), "private")} {
+		before := fmt.Sprint(ctx)
+		owner.SetDeadline(time.Now().Add(time.Hour), nil)
+		if after := fmt.Sprint(ctx); after != before || strings.Contains(after, "private") {
+			t.Errorf("a context is printed as %s, and then as %s", before, after)
+		}
+	}
+	owner.Close()
+}
+
+func TestConcurrentChildrenEndWithTheirRoot(t *testing.T) {
+	for range 100 {
+		outer, cancel := context.WithCancelCause(t.Context())
+		var root Context
+		root.Begin(outer)
+		var users sync.WaitGroup
+		for range 4 {
+			users.Go(func() {
+				var first, second Context // the second starts another tree
+				first.Begin(&root)
+				defer first.Close()
+				first.SetDeadline(time.Now().Add(time.Hour), nil)
+				between, stop := context.WithCancel(&first)
+				defer stop()
+				second.Begin(between)
+				<-second.Done()
+				if cause := context.Cause(&second); cause != io.EOF || first.Err() != context.Canceled {
+					t.Errorf("the cause is %v, and the outer error %v", cause, first.Err())
+				}
+			})
+		}
+		users.Go(func() { cancel(io.EOF) })
+		users.Wait()
+	}
 }
