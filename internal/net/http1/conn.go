@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -39,6 +40,7 @@ type conn struct {
 }
 
 func newConn(client *Client, address string, socket net.Conn) *conn {
+	address = strings.Clone(address) // as a part of a request's text, it would keep all of that in memory
 	c := &conn{client: client, address: address, socket: socket, limited: io.LimitedReader{R: socket}, readable: rawsocket.ReadableFunc(socket)}
 	c.in = bufio.NewReaderSize(&c.limited, bufferSize)
 	c.abort = c.close

@@ -6,9 +6,12 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
+	"unsafe"
+	"weak"
 )
 
 // delayDials makes each later dial of c take five seconds.
@@ -119,4 +122,20 @@ func TestCheckClosesAConnectionWithInput(t *testing.T) {
 	if len(c.idle) != 0 {
 		t.Error("the connection is still in the pool")
 	}
+}
+
+func TestIdleConnectionDoesNotKeepTheTextOfItsRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, c := newOrigin(t, complete)
+		text := make([]byte, 1<<20)
+		host, kept := unsafe.String(&text[0], copy(text, "origin.test:8080")), weak.Make(&text[0])
+		if _, err := fetch(t.Context(), c, request(t, http.MethodGet, host, "/ok")); err != nil {
+			t.Fatal(err)
+		}
+		o.want(t, 1, 1)
+		runtime.GC()
+		if kept.Value() != nil {
+			t.Error("the request's text is still in memory")
+		}
+	})
 }
