@@ -36,6 +36,7 @@ func beginWithOrigin(t *testing.T, origin http.RoundTripper) *Call {
 func TestGuestThatGoesOnHasItsRequestSent(t *testing.T) {
 	for name, goOn := range map[string]func(*Call){
 		"host call": func(c *Call) { body(func(*Call, api.Memory, []uint64) {}).Call(c, memoryless{}, nil) },
+		"pause":     func(c *Call) { gatePause().body.Call(c, memoryless{}, make([]uint64, 2)) },
 		"request":   func(c *Call) { c.startFetch(capability.FetchRequest{URL: "http://origin.test"}, 0) },
 		"sleep":     func(c *Call) { c.sleep(time.Millisecond, "a timer") },
 		"memory":    func(c *Call) { _ = c.AwaitShared(func(context.Context) error { return nil }) },
