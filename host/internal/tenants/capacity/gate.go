@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cocache/cocache/host/internal/api/problem"
 	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/runtime/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -30,23 +32,29 @@ const (
 	fullInterval    = 250 * time.Millisecond
 )
 
+// errRedisIsFull is the refusal of a cache's write.
+var errRedisIsFull = cause.Mark(&problem.QuotaError{RedisIsFull: true}, cause.FillFailed)
+
 // gate admits the writes of caches by the last reading of Redis's memory.
 type gate struct {
 	wanted chan struct{} // asks for a reading
 
 	mu       sync.Mutex    // guards the fields below
 	limited  bool          // a primary refuses writes at its maxmemory
-	room     int64         // below the ceiling, on the primary that has the least
+	room     room          // on the primary that has the least
 	step     int64         // the bytes after which writes wait for a reading
 	admitted int64         // since the reading
 	read     chan struct{} // closed by the next reading
 }
 
+// room is the bytes by which Redis can grow until it reaches each mark.
+type room struct{ toHigh, toCeiling, toMax int64 }
+
 func newGate() *gate { return &gate{wanted: make(chan struct{}, 1), read: make(chan struct{})} }
 
-// Admit reports whether a cache may add the given bytes to Redis. Stores do not ask, so the rest is theirs.
-// It admits everything while Run is not running, or cannot read Redis's memory.
-func (m *Monitor) Admit(bytes int64) bool {
+// TryReserve reports whether a cache may add the given bytes to Redis, and counts them if so. Stores do not ask,
+// so the rest is theirs. It admits everything while Run is not running, or cannot read Redis's memory.
+func (m *Monitor) TryReserve(bytes int64) bool {
 	g := m.gate
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -60,11 +68,34 @@ func (m *Monitor) Admit(bytes int64) bool {
 		wait.Pause(context.Background(), maxGateWait-time.Since(began), read)
 		g.mu.Lock()
 	}
-	if g.limited && g.admitted+bytes > g.room {
+	if !g.fitsLocked(bytes) {
 		return false
 	}
 	g.admitted += bytes
 	return true
+}
+
+// Reserve is TryReserve that returns a refusal as a *problem.QuotaError.
+func (m *Monitor) Reserve(bytes int64) error {
+	if !m.TryReserve(bytes) {
+		return errRedisIsFull
+	}
+	return nil
+}
+
+// HasRoom predicts what Reserve decides. It counts nothing, and does not wait.
+func (m *Monitor) HasRoom(bytes int64) bool {
+	m.gate.mu.Lock()
+	defer m.gate.mu.Unlock()
+	return m.gate.fitsLocked(bytes)
+}
+
+func (g *gate) fitsLocked(bytes int64) bool {
+	limit := g.room.toCeiling
+	if g.admitted < g.room.toHigh { // no eviction is coming, so a large value would be refused again and again
+		limit = g.room.toMax
+	}
+	return !g.limited || g.admitted+bytes <= limit
 }
 
 // update applies a reading of the primaries that refuse writes when they are full.
@@ -73,9 +104,10 @@ func (g *gate) update(servers []l1.MemoryLimit) {
 	defer g.mu.Unlock()
 	g.limited, g.admitted = len(servers) > 0, 0
 	for i, s := range servers {
-		if room := shareOf(s, ceilingShare) - s.UsedBytes; i == 0 || room < g.room {
-			g.room = room
-			g.step = max(room/gateSteps, s.MaxBytes/1000)
+		r := room{toHigh: shareOf(s, highShare) - s.UsedBytes, toCeiling: shareOf(s, ceilingShare) - s.UsedBytes, toMax: s.MaxBytes - s.UsedBytes}
+		if i == 0 || r.toCeiling < g.room.toCeiling {
+			g.room = r
+			g.step = max(r.toCeiling/gateSteps, s.MaxBytes/1000)
 		}
 	}
 	close(g.read)
@@ -95,7 +127,7 @@ func (m *Monitor) watchMemory(ctx context.Context, full chan<- struct{}) {
 		case isFull:
 			wait.Notify(full)
 			interval = fullInterval
-		case len(servers) > 0 || err != nil:
+		case len(servers) > 0 || l1.Away(err): // but not for an ACL or a proxy that refuses INFO
 			interval = limitedInterval
 		default:
 			interval = checkInterval

@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -61,11 +62,51 @@ type filling struct {
 	Redis
 	policy string
 	used   atomic.Int64
+
+	err      error // of each reading
+	readings atomic.Int64
 }
 
 func (r *filling) MemoryLimits(context.Context) ([]l1.MemoryLimit, error) {
 	time.Sleep(time.Millisecond)
-	return []l1.MemoryLimit{{Policy: r.policy, MaxBytes: 1_000_000, UsedBytes: r.used.Load()}}, nil
+	r.readings.Add(1)
+	return []l1.MemoryLimit{{Policy: r.policy, MaxBytes: 1_000_000, UsedBytes: r.used.Load()}}, r.err
+}
+
+// watching returns a monitor that has read the memory of redis. It must be called in a bubble.
+func watching(t *testing.T, redis *filling) *Monitor {
+	m := &Monitor{opts: Options{Redis: redis}, gate: newGate()}
+	go m.watchMemory(t.Context(), make(chan struct{}, 1))
+	time.Sleep(10 * time.Millisecond)
+	return m
+}
+
+func TestLargeValueIsRefusedOnlyIfAnEvictionComesOrItWouldFillRedis(t *testing.T) {
+	for _, c := range []struct {
+		used, bytes int64
+		want        bool
+	}{{880_000, 100_000, true}, {880_000, 130_000, false}, {910_000, 40_000, true}, {910_000, 50_000, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			redis := &filling{policy: "noeviction"}
+			redis.used.Store(c.used)
+			m := watching(t, redis)
+			// A prediction that counted the bytes would turn the later answers into refusals.
+			if first, second, got := m.HasRoom(c.bytes), m.HasRoom(c.bytes), m.TryReserve(c.bytes); first != c.want || second != c.want || got != c.want {
+				t.Errorf("%+v: predicted %t and %t, and admitted %t", c, first, second, got)
+			}
+		})
+	}
+}
+
+func TestRedisThatRefusesInfoIsSeldomAskedAndAdmitsAll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		redis := &filling{policy: "noeviction", err: errors.New("NOPERM")}
+		m := watching(t, redis)
+		time.Sleep(time.Minute)
+		if got, most := redis.readings.Load(), int64(time.Minute/checkInterval)+1; got > most || !m.TryReserve(1<<40) {
+			t.Errorf("a write was refused, or %d readings in a minute are more than %d", got, most)
+		}
+	})
 }
 
 // Nothing is evicted here, as if all writes arrived during one scan.
@@ -81,7 +122,7 @@ func TestCachesLeaveRoomForStoresAtAnyRate(t *testing.T) {
 				writers.Go(func() {
 					time.Sleep(time.Second / 2)
 					for range offered / write {
-						if m.Admit(write) {
+						if m.TryReserve(write) {
 							redis.used.Add(write)
 						}
 					}

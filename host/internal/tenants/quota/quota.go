@@ -36,7 +36,6 @@ import (
 	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/host/internal/tenants/eviction"
 	"github.com/cocache/cocache/host/telemetry/figures"
-	"github.com/cocache/cocache/runtime/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -67,7 +66,10 @@ type Redis interface {
 
 // Gate keeps caches from filling Redis; *capacity.Monitor implements it.
 type Gate interface {
-	Admit(bytes int64) bool
+	// Reserve, TryReserve and HasRoom are those of cache.Options.
+	Reserve(bytes int64) error
+	TryReserve(bytes int64) bool
+	HasRoom(bytes int64) bool
 }
 
 // Quota is the limit of one namespace in one configuration. It is safe for concurrent use.
@@ -130,10 +132,22 @@ func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota 
 // Reserve admits a write that adds the given number of bytes, or returns a *problem.QuotaError. It waits
 // for Redis once per step, and after a pause. While the estimate is unreachable, it decides by the
 // last one that it read.
-func (q *Quota) Reserve(bytes int64) error { return q.reserve(bytes, forValue) }
+func (q *Quota) Reserve(bytes int64) error {
+	if q.Gate != nil {
+		if err := q.Gate.Reserve(bytes); err != nil {
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			q.refused++
+			return err
+		}
+	}
+	return q.reserve(bytes, forValue)
+}
 
 // HasRoom reports whether Reserve would admit the bytes now. It counts neither them nor a refusal.
-func (q *Quota) HasRoom(bytes int64) bool { return q.reserve(bytes, forPrediction) == nil }
+func (q *Quota) HasRoom(bytes int64) bool {
+	return (q.Gate == nil || q.Gate.HasRoom(bytes)) && q.reserve(bytes, forPrediction) == nil
+}
 
 // purpose is what bytes are reserved for.
 type purpose uint8
@@ -145,14 +159,6 @@ const (
 )
 
 func (q *Quota) reserve(bytes int64, p purpose) error {
-	if p != forTombstone && q.Gate != nil && !q.Gate.Admit(bytes) {
-		q.mu.Lock()
-		defer q.mu.Unlock()
-		if p != forPrediction {
-			q.refused++
-		}
-		return cause.Mark(&problem.QuotaError{MaxBytes: q.maxBytes, NeededBytes: bytes, RedisIsFull: true}, cause.FillFailed)
-	}
 	for isRepeated := false; ; isRepeated = true {
 		decided, err := q.tryReserve(bytes, p, isRepeated)
 		if decided {
