@@ -1,6 +1,7 @@
 package cache_test
 
 import (
+	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/diagnosis/cause"
 )
 
 func TestLeasesBeyondTheirLimitAreNotTaken(t *testing.T) {
@@ -83,5 +85,33 @@ func TestRemoteLeasesCountUntilTheyEnd(t *testing.T) {
 		time.Sleep(time.Minute) // both leases expire
 		a.ticket(key("4"))
 		a.ticket(key("5"))
+	})
+}
+
+func TestWritesAreMeasuredOnlyIfTheirWholeSizeIsRefused(t *testing.T) {
+	bubble(t, func(w *world) {
+		isFull, measured := false, 0
+		errFull := cause.Mark(errors.New("full"), cause.FillFailed)
+		a := w.instance(func(o *cache.Options) {
+			o.TryReserve = func(int64) bool { return !isFull }
+			o.Reserve = func(int64) error {
+				measured++
+				return errFull
+			}
+		})
+		a.get(t, "loaded")
+		if err := a.Put(ctx, "counter", []byte("1"), cache.PutOptions{}); err != nil || measured > 0 {
+			t.Errorf("with room: %v, after %d measurements", err, measured)
+		}
+		isFull = true
+		if err := a.Put(ctx, "counter", []byte("2"), cache.PutOptions{}); err != nil {
+			t.Errorf("a put that adds nothing: %v", err)
+		}
+		if err := a.Put(ctx, "new", []byte("1"), cache.PutOptions{}); !errors.Is(err, errFull) {
+			t.Errorf("a put of a new key: %v", err)
+		}
+		if a.get(t, "refused"); measured != 2 {
+			t.Errorf("%d refusals, want those of a put and a fill", measured)
+		}
 	})
 }

@@ -14,7 +14,7 @@ import (
 
 // overQuota reports whether Options.Reserve refuses the loaded result.
 func (l *load) overQuota() bool {
-	if l.reserve == nil || l.value.TTL == policy.Off {
+	if l.value.TTL == policy.Off || l.admitsUnmeasured(l.key, &l.value) {
 		return false
 	}
 	err := l.reserve(l.sizeOf(l.key, l.value))

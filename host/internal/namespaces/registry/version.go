@@ -171,6 +171,9 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 	if v.storage != nil {
 		o.Reserve, o.MaxLeaseBytes = v.storage.Reserve, v.storage.MaxLeaseBytes()
 		o.HasRoom = v.storage.HasRoom
+	} else if gate := r.opts.Gate; gate != nil && !e.kind.Sole() {
+		o.Reserve, o.TryReserve = gate.Reserve, gate.TryReserve
+		o.HasRoom = gate.HasRoom
 	}
 	if r.View().Config.Redis.EvictionPolicy == config.Refuse {
 		o.CheckRetention = r.opts.Redis.RetentionCheck(config.EvictionOverride)

@@ -13,8 +13,8 @@
 //     of the configuration is a tenant of its own, unless it names one.
 //   - If other data takes most of Redis, caches keep half of the room that it leaves below 95 %. If that
 //     data alone exceeds maxmemory, nothing is evicted.
-//   - At 95 %, a cache that has a quota stores nothing, so the rest is left to stores, tombstones and leases.
-//     A cache without a quota does not measure its writes, so it can outrun the eviction.
+//   - At 95 %, caches stop growing, so the rest is left to stores, tombstones and leases. A large value that
+//     arrives below 90 %, where nothing is evicted for it, only has to fit in maxmemory.
 package capacity
 
 import (
