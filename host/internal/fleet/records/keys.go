@@ -61,6 +61,7 @@ var (
 	DeletedTenants   = Kind{"!deleted-tenants:v1:{day}", Service}
 	StorageScan      = Kind{"!storage-scan", Service}
 	MemoryScan       = Kind{"!memory-scan", Service}
+	MemoryCeiling    = Kind{"!memory-ceiling", Service}
 	ScanCount        = Kind{"!scans:{name}", Service}
 	Checkpoint       = Kind{"!replication:{source}:{slot}", Service}
 	KnownNames       = Kind{"!namespaces", Service}
@@ -84,7 +85,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, Generation, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
 		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, DeletedTenants,
-		StorageScan, MemoryScan, ScanCount, Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		StorageScan, MemoryScan, MemoryCeiling, ScanCount, Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

@@ -11,10 +11,11 @@
 //   - At 90 % of maxmemory, one instance evicts down to 80 %. In a cluster, the fullest primary decides.
 //   - It takes from the tenants whose caches hold the most, open or closed, until those are level. A namespace
 //     of the configuration is a tenant of its own, unless it names one.
-//   - If other data takes most of Redis, caches keep half of the room that it leaves below 95 %. If that
+//   - If other data takes most of Redis, caches keep half of the room that it leaves below the ceiling. If that
 //     data alone exceeds maxmemory, nothing is evicted.
-//   - At 95 %, caches stop growing, so the rest is left to stores, tombstones and leases. A large value that
-//     arrives below 90 %, where nothing is evicted for it, only has to fit in maxmemory.
+//   - At the ceiling, caches stop growing, so the rest is left to stores, tombstones and leases. A large value
+//     that arrives below 90 %, where nothing is evicted for it, only has to fit in maxmemory.
+//   - The ceiling is at 95 %, or halfway between the other data and maxmemory if that is higher (ceiling.go).
 package capacity
 
 import (

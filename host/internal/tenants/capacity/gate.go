@@ -98,13 +98,13 @@ func (g *gate) fitsLocked(bytes int64) bool {
 	return !g.limited || g.admitted+bytes <= limit
 }
 
-// update applies a reading of the primaries that refuse writes when they are full.
-func (g *gate) update(servers []l1.MemoryLimit) {
+// update applies a reading of the primaries that refuse writes when they are full. ceiling is a share of maxmemory.
+func (g *gate) update(servers []l1.MemoryLimit, ceiling float64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.limited, g.admitted = len(servers) > 0, 0
 	for i, s := range servers {
-		r := room{toHigh: shareOf(s, highShare) - s.UsedBytes, toCeiling: shareOf(s, ceilingShare) - s.UsedBytes, toMax: s.MaxBytes - s.UsedBytes}
+		r := room{toHigh: shareOf(s, highShare) - s.UsedBytes, toCeiling: shareOf(s, ceiling) - s.UsedBytes, toMax: s.MaxBytes - s.UsedBytes}
 		if i == 0 || r.toCeiling < g.room.toCeiling {
 			g.room = r
 			g.step = max(r.toCeiling/gateSteps, s.MaxBytes/1000)
@@ -118,11 +118,15 @@ func shareOf(s l1.MemoryLimit, share float64) int64 { return int64(share * float
 
 // watchMemory updates the gate until ctx ends, and notifies full while a primary is at its high mark.
 func (m *Monitor) watchMemory(ctx context.Context, full chan<- struct{}) {
-	defer m.gate.update(nil)
+	defer m.gate.update(nil, ceilingShare)
 	for interval := time.Duration(0); wait.Pause(ctx, interval, m.gate.wanted); {
 		servers, err := m.refusingServers(ctx) // the Redis client logs an outage
-		m.gate.update(servers)
 		_, isFull := fullestAtHighMark(servers)
+		ceiling := ceilingShare
+		if isFull {
+			ceiling = m.readCeiling(ctx)
+		}
+		m.gate.update(servers, ceiling)
 		switch {
 		case isFull:
 			wait.Notify(full)

@@ -62,6 +62,7 @@ func (m *Monitor) evict(ctx context.Context) (freed int64, _ error) {
 	for _, bytes := range held {
 		total += bytes
 	}
+	err = m.publishCeiling(ctx, servers, total)
 	excess := excessOf(servers, total)
 	for round := 0; round < maxRounds && excess-freed > excess/8; round++ {
 		jobs := m.jobsFor(sharesOf(held, excess-freed, m.ownerOf))
@@ -102,7 +103,7 @@ func excessOf(servers []l1.MemoryLimit, total int64) int64 {
 	primaries := int64(len(servers))
 	cached := total / primaries
 	others := s.UsedBytes - cached
-	beyondHalf := cached - max(shareOf(s, ceilingShare)-others, 0)/2
+	beyondHalf := cached - max(shareOf(s, ceilingBeside(s, cached))-others, 0)/2
 	if others >= s.MaxBytes || beyondHalf < cached/8 { // it would not help, or is not worth reading all entries
 		return 0
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/internal/instance/backend"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
+	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/entry"
 	"github.com/cocache/cocache/runtime/l1"
 	"github.com/cocache/cocache/tests/support/redistest"
@@ -30,8 +31,8 @@ func TestExcessOfAFullRedis(t *testing.T) {
 		"full of caches":              {[]int64{950}, 800, 150},
 		"one full primary":            {[]int64{100, 900, 500}, 2400, 300},
 		"caches have less than half":  {[]int64{920}, 20, 0},
-		"caches have all the room":    {[]int64{950}, 40, 20},
-		"other data is at the gate":   {[]int64{1000}, 40, 40},
+		"caches have all the room":    {[]int64{950}, 50, 25},
+		"other data is above 95 %":    {[]int64{1000}, 40, 30},
 		"other data exceeds the most": {[]int64{1100}, 40, 0},
 	} {
 		var servers []l1.MemoryLimit
@@ -71,6 +72,11 @@ func (r *filling) MemoryLimits(context.Context) ([]l1.MemoryLimit, error) {
 	time.Sleep(time.Millisecond)
 	r.readings.Add(1)
 	return []l1.MemoryLimit{{Policy: r.policy, MaxBytes: 1_000_000, UsedBytes: r.used.Load()}}, r.err
+}
+
+// Eval answers as if no scan had published a ceiling.
+func (r *filling) Eval(context.Context, *l1.RecordScript, string, ...string) ([]string, error) {
+	return []string{""}, nil
 }
 
 // watching returns a monitor that has read the memory of redis. It must be called in a bubble.
@@ -136,9 +142,9 @@ func TestCachesLeaveRoomForStoresAtAnyRate(t *testing.T) {
 	}
 }
 
-// The service has no tenants and no quotas. Its largest cache has only tombstones, and Redis already refuses writes.
-func TestRedisThatIsAlreadyFullMakesRoom(t *testing.T) {
-	ctx, server, log := t.Context(), redistest.Start(t), slog.New(slog.DiscardHandler)
+// connected starts a Redis for a service that has no tenants and no quotas.
+func connected(t *testing.T) (*redistest.Server, *l1.Client, Options) {
+	server, log := redistest.Start(t), slog.New(slog.DiscardHandler)
 	cfg, err := config.Load("test.yaml", strings.NewReader(fmt.Sprintf(`{ version: 1, redis: { addresses: %q, command-timeout: 10s },
 		listen: { http: { address: "127.0.0.1:8080" } },
 		namespaces: { floors: { type: versioned-cache }, large: {}, small: {}, store: { type: store } } }`, server.Addr)), nil)
@@ -149,10 +155,46 @@ func TestRedisThatIsAlreadyFullMakesRoom(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer redis.Close()
-	if err := redis.Probe(ctx); err != nil {
+	t.Cleanup(func() { redis.Close() })
+	if err := redis.Probe(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	return server, redis, Options{Redis: redis, Config: func() *config.Config { return cfg }, Catalog: catalog.New(catalog.Options{}), Log: log}
+}
+
+func TestCachesGetRoomBesideOtherDataAboveTheUsualCeiling(t *testing.T) {
+	ctx := t.Context()
+	server, redis, options := connected(t)
+	server.Do(t, "SETRANGE", "another application", "60000000", "x")
+	servers, err := redis.MemoryLimits(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	percent := servers[0].UsedBytes / 96
+	server.Do(t, "CONFIG", "SET", "maxmemory", fmt.Sprint(100*percent))
+	if _, err := New(options).evict(ctx); err != nil {
+		t.Fatal(err)
+	}
+
+	other, full := New(options), make(chan struct{}, 1)
+	running, stop := context.WithTimeout(ctx, 30*time.Second)
+	var task sync.WaitGroup
+	defer task.Wait()
+	defer stop()
+	task.Go(func() { other.watchMemory(running, full) })
+	if !wait.For(running, full) {
+		t.Fatal("Redis was not found full")
+	}
+	if !other.HasRoom(percent) || other.HasRoom(3*percent) {
+		t.Errorf("room for 1 %% of maxmemory: %t, and for 3 %%: %t", other.HasRoom(percent), other.HasRoom(3*percent))
+	}
+}
+
+// The largest cache has only tombstones, and Redis already refuses writes.
+func TestRedisThatIsAlreadyFullMakesRoom(t *testing.T) {
+	ctx := t.Context()
+	server, redis, options := connected(t)
+	var err error
 	text := strings.Repeat("x", 50_000)
 	for name, count := range map[string]int{"floors": 100, "large": 60, "small": 2, "store": 10} {
 		in := redis.Namespace(name, entry.NewNodeID())
@@ -174,12 +216,12 @@ func TestRedisThatIsAlreadyFullMakesRoom(t *testing.T) {
 	server.Do(t, "CONFIG", "SET", "maxmemory", fmt.Sprint(servers[0].UsedBytes-500_000))
 
 	evicted := make(chan string, 100)
-	m := New(Options{Redis: redis, Config: func() *config.Config { return cfg }, Catalog: catalog.New(catalog.Options{}), Log: log,
-		Evicted: func(namespace string, bytes int64) {
-			if bytes > 0 {
-				evicted <- namespace
-			}
-		}})
+	options.Evicted = func(namespace string, bytes int64) {
+		if bytes > 0 {
+			evicted <- namespace
+		}
+	}
+	m := New(options)
 	full := make(chan struct{}, 1)
 	full <- struct{}{}
 	running, stop := context.WithTimeout(ctx, 30*time.Second)
