@@ -36,9 +36,11 @@ func (q *Quota) evictionFor(measured int64) cache.Eviction {
 	if measured < q.maxBytes/4 { // cleanUp has not read the estimate
 		q.lead = 0
 	}
+	lackedRoom := measured+q.refusedBytes > q.maxBytes // as for a value of nearly half the quota, even below the lowest mark
 	q.refusedBytes = 0
 	q.staysFull = q.staysFull && measured >= q.highMark()
-	if measured < q.highMark()-q.lead || q.suspendedLocked() > 0 {
+	needsRoom := measured >= q.highMark()-q.lead || lackedRoom && measured > q.maxBytes/2
+	if !needsRoom || q.suspendedLocked() > 0 {
 		return cache.Eviction{}
 	}
 	return cache.Eviction{Free: measured - (q.maxBytes - q.maxBytes/4 - q.lead), Keep: q.maxBytes / 4}

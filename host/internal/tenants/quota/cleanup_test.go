@@ -56,6 +56,7 @@ func TestOnlyAMeasurementDecidesAnEviction(t *testing.T) {
 		"unknown data":       {measured: 5000, evicted: 2600, estimate: 2400},
 		"filling fast":       {before: 2500, during: 100, measured: 2600, evicted: 400, estimate: 2200},
 		"outrun":             {before: 3200, refused: 1600, measured: 3200, evicted: 1600, estimate: 1600},
+		"a large value":      {before: 1900, refused: 1500, measured: 1900, evicted: 300, estimate: 1600},
 		"a value never fits": {before: 2700, refused: 3201, measured: 2700, estimate: 2700},
 	} {
 		t.Run(name, func(t *testing.T) {
