@@ -1,6 +1,7 @@
 package channel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,7 +156,7 @@ func (l *link) follow(ctx context.Context, wanted map[string]*subscription) erro
 }
 
 // unsubscribe leaves channels, or postpones that to the next heartbeat while the server rejects
-// PING, which would cost the connection (see unsubscribeGuard).
+// PING, which would cost the connection (see guarded).
 func (l *link) unsubscribe(ctx context.Context, channels []string) error {
 	err := l.ping(ctx)
 	if said(err) {
@@ -167,9 +168,16 @@ func (l *link) unsubscribe(ctx context.Context, channels []string) error {
 	if err != nil {
 		return err
 	}
-	commands := l.verbs.unsubscribe(l.conn.B(), channels)
-	errs := l.do(ctx, append(commands, unsubscribeGuard(l.conn.B()))...)
-	return errors.Join(errs[:len(commands)]...)
+	var commands []rueidis.Completed
+	for _, subscribe := range l.verbs.subscribe(l.conn.B(), channels) {
+		commands = append(commands, guarded(l.conn.B(), subscribe, l.verbs.unsubscribe)...)
+	}
+	for errs := range slices.Chunk(l.do(ctx, commands...), guardedLength) {
+		if errs[1] != nil {
+			return cmp.Or(errs[0], errs[1])
+		}
+	}
+	return nil
 }
 
 func (l *link) ping(ctx context.Context) error { return l.do(ctx, l.conn.B().Ping().Build())[0] }

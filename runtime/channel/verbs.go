@@ -4,8 +4,9 @@ import "github.com/redis/rueidis"
 
 // verbs are the commands and confirmations of a kind of channels.
 type verbs struct {
-	subscribe, unsubscribe func(b rueidis.Builder, channels []string) []rueidis.Completed
-	confirmed, ended       string
+	subscribe        func(b rueidis.Builder, channels []string) []rueidis.Completed
+	unsubscribe      string // see guarded
+	confirmed, ended string
 }
 
 // plain channels are heard on any server.
@@ -13,10 +14,8 @@ var plain = verbs{
 	subscribe: func(b rueidis.Builder, channels []string) []rueidis.Completed {
 		return []rueidis.Completed{b.Subscribe().Channel(channels...).Build()}
 	},
-	unsubscribe: func(b rueidis.Builder, channels []string) []rueidis.Completed {
-		return []rueidis.Completed{b.Unsubscribe().Channel(channels...).Build()}
-	},
-	confirmed: "subscribe",
+	unsubscribe: "UNSUBSCRIBE",
+	confirmed:   "subscribe",
 }
 
 // sharded channels are heard on the servers of their slot; one command names those of one
@@ -25,11 +24,9 @@ var sharded = verbs{
 	subscribe: func(b rueidis.Builder, channels []string) []rueidis.Completed {
 		return each(channels, func(channel string) rueidis.Completed { return b.Ssubscribe().Channel(channel).Build() })
 	},
-	unsubscribe: func(b rueidis.Builder, channels []string) []rueidis.Completed {
-		return each(channels, func(channel string) rueidis.Completed { return b.Sunsubscribe().Channel(channel).Build() })
-	},
-	confirmed: "ssubscribe",
-	ended:     "sunsubscribe",
+	unsubscribe: "SUNSUBSCRIBE",
+	confirmed:   "ssubscribe",
+	ended:       "sunsubscribe",
 }
 
 func each(channels []string, command func(string) rueidis.Completed) []rueidis.Completed {
@@ -40,16 +37,29 @@ func each(channels []string, command func(string) rueidis.Completed) []rueidis.C
 	return commands
 }
 
-// unsubscribeGuard returns the command that must follow UNSUBSCRIBE in its pipeline. Its result is
-// meaningless.
+// guardedLength is the number of commands that guarded returns.
+const guardedLength = 3
+
+// guarded returns a pipeline that sends a SUBSCRIBE's channels under the name unsubscribe. It has failed if its second
+// result is an error, and the first is then the reason.
 //
-// rueidis follows each UNSUBSCRIBE with a PING. If that gets an unexpected error, such as MISCONF,
-// rueidis keeps waiting for the PONG and panics at the next reply, even the one to its own PING in
-// Close. It accepts an error that quotes 'ping' instead, so the guard is an unknown command of that
-// name. Its reply is then swallowed, the pipeline times out, and the connection can be closed
-// safely. It is built as a SUBSCRIBE, because with RESP2 only those share the connection.
-func unsubscribeGuard(b rueidis.Builder) rueidis.Completed {
-	guard := b.Subscribe().Channel("").Build()
-	guard.Commands()[0] = "'ping'"
-	return guard
+// An UNSUBSCRIBE has a reply only if it fails, so rueidis follows it with a PING. It then panics at two replies of Redis:
+//
+//   - It takes BUSY from the UNSUBSCRIBE for the PONG, and gets one reply too many. So the real command is built as a
+//     SUBSCRIBE, and an unknown command poses as the UNSUBSCRIBE. That always has a reply, and it is never BUSY.
+//   - If the PING gets an error such as MISCONF, it takes the next reply for the PONG, and accepts only an error that
+//     quotes 'ping'. So an unknown command of that name follows. The pipeline then times out, and can be closed safely.
+//
+// With RESP2, only commands that are built as one of these two share the connection.
+func guarded(b rueidis.Builder, subscribe rueidis.Completed, unsubscribe string) []rueidis.Completed {
+	return []rueidis.Completed{
+		renamed(subscribe, unsubscribe),
+		renamed(b.Unsubscribe().Build(), "cocache-guard"),
+		renamed(b.Subscribe().Channel("").Build(), "'ping'"),
+	}
+}
+
+func renamed(command rueidis.Completed, name string) rueidis.Completed {
+	command.Commands()[0] = name
+	return command
 }

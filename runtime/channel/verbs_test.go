@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,7 +23,9 @@ func worldBehindProxy(t *testing.T, o Options, server *redistest.Server, reject 
 	return newWorld(t, o, nil, l1.Options{Addresses: []string{server.Proxy(t, reject)}, CommandTimeout: 20 * time.Second}, dial)
 }
 
-func TestPingIsRejectedFromTheMomentOfAnUnsubscribe(t *testing.T) {
+// atAnUnsubscribe runs test for each protocol, while the proxy holds an UNSUBSCRIBE until release is called.
+// The recorder is that of the channel "kept".
+func atAnUnsubscribe(t *testing.T, o Options, test func(w *world, server *redistest.Server, kept *recorder, release func())) {
 	t.Parallel()
 	for _, protocol := range []string{"2", "3"} {
 		t.Run("RESP"+protocol, func(t *testing.T) {
@@ -30,7 +33,7 @@ func TestPingIsRejectedFromTheMomentOfAnUnsubscribe(t *testing.T) {
 			server := redistest.Start(t)
 			var seen atomic.Bool
 			held, release := make(chan struct{}), make(chan struct{})
-			w := worldBehindProxy(t, Options{Heartbeat: time.Hour, Timeout: 3 * time.Second}, server, func(command []string) string {
+			w := worldBehindProxy(t, o, server, func(command []string) string {
 				if command[0] == "HELLO" && command[1] > protocol {
 					return "NOPROTO unsupported protocol version"
 				}
@@ -46,14 +49,43 @@ func TestPingIsRejectedFromTheMomentOfAnUnsubscribe(t *testing.T) {
 
 			w.feed.Remove("removed", node)
 			<-held
-			server.FailSnapshots(t)
-			close(release)
+			test(w, server, kept, func() { close(release) })
 
-			w.want(kept, slices.Concat(lost, confirmed)...)
 			w.publish("kept", keys("k"))
 			w.want(kept, "changed k")
 		})
 	}
+}
+
+func TestPingIsRejectedFromTheMomentOfAnUnsubscribe(t *testing.T) {
+	atAnUnsubscribe(t, Options{Heartbeat: time.Hour, Timeout: 3 * time.Second}, func(w *world, server *redistest.Server, kept *recorder, release func()) {
+		server.FailSnapshots(w.T)
+		release()
+		w.want(kept, slices.Concat(lost, confirmed)...)
+	})
+}
+
+func TestRedisIsBusyFromTheMomentOfAnUnsubscribe(t *testing.T) {
+	atAnUnsubscribe(t, Options{Heartbeat: 100 * time.Millisecond, Timeout: 20 * time.Second}, func(w *world, server *redistest.Server, kept *recorder, release func()) {
+		server.Do(w.T, "CONFIG", "SET", "lua-time-limit", "10")
+		var script sync.WaitGroup
+		script.Go(func() { w.raw.Do(w.Context(), w.raw.B().Eval().Script("while true do end").Numkeys(0).Build()) })
+		w.Cleanup(script.Wait)
+		server.Await(w.T, "-BUSY", "PING")
+		release()
+		w.want(kept, lost...)
+		server.Do(w.T, "SCRIPT", "KILL")
+		w.want(kept, confirmed...)
+	})
+}
+
+func TestAnUnsubscribeIsNotPermitted(t *testing.T) {
+	atAnUnsubscribe(t, Options{Heartbeat: time.Hour, Timeout: 20 * time.Second}, func(w *world, server *redistest.Server, kept *recorder, release func()) {
+		server.Do(w.T, "ACL", "SETUSER", "default", "-unsubscribe")
+		release()
+		w.want(kept, slices.Concat(lost, confirmed)...)
+		server.Await(w.T, ":0", "PUBSUB", "NUMSUB", "removed")
+	})
 }
 
 func TestManyChannelsStayWithinAnArgumentLimit(t *testing.T) {

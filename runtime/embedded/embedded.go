@@ -90,6 +90,7 @@ func (c pipeEnd) Close() error {
 }
 
 // Refuse answers every command with an error, such as "LOADING …", to try what its clients do then; "" ends that.
+// It spares UNSUBSCRIBE and unknown commands, as Redis does.
 func (s *Server) Refuse(text string) { s.executor.refusal.Store(text) }
 
 // Close ends the server and every connection to it.

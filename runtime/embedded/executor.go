@@ -38,7 +38,7 @@ func (e *executor) intercept(peer *server.Peer, name string, args ...string) boo
 	if c == nil {
 		return false
 	}
-	if text, _ := e.refusal.Load().(string); text != "" {
+	if text, _ := e.refusal.Load().(string); text != "" && e.mayRefuse(name) {
 		peer.WriteError(text)
 		return true
 	}
@@ -57,6 +57,11 @@ func (e *executor) intercept(peer *server.Peer, name string, args ...string) boo
 	}
 	WriteReply(peer, reply)
 	return true
+}
+
+// mayRefuse spares the commands that Redis answers as usual while it is loading, read-only or full.
+func (e *executor) mayRefuse(name string) bool {
+	return name != "UNSUBSCRIBE" && e.redis.Server().IsRegisteredCommand(name)
 }
 
 // clientOf returns nil for the temporary peers of scripts. Only a connection

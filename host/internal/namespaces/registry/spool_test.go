@@ -44,7 +44,6 @@ type restarts struct {
 func withRestarts(t *testing.T, test func(f restarts)) {
 	withTenants(t, func(f tenantFixture) {
 		f.apply(items)
-		synctest.Wait() // rueidis panics if Refuse hits the UNSUBSCRIBE of the removed namespace, which Redis would accept
 		f.define("shop", items)
 		test(restarts{f, f.TempDir()})
 	})
