@@ -28,7 +28,7 @@ func StreamFile(dir, name string, write func(io.Writer) error) error {
 	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
-	unlock := claimDir(dir)
+	unlock := claimDir(context.Background(), dir)
 	defer unlock()
 	f, err := os.CreateTemp(dir, TempPrefix+"*")
 	if err != nil {
@@ -50,21 +50,24 @@ func StreamFile(dir, name string, write func(io.Writer) error) error {
 }
 
 // RemoveTempFiles removes the temporary files that a crash has left in dir, which need not exist.
+// It does not wait for a running write, which has removed them itself, and may be waiting for Redis.
 func RemoveTempFiles(dir string) {
 	if len(tempFiles(dir)) > 0 {
-		unlock := claimDir(dir)
+		once, cancel := context.WithCancel(context.Background())
+		cancel()
+		unlock := claimDir(once, dir)
 		unlock()
 	}
 }
 
 // claimDir locks dir and removes its temporary files. Every writer holds the lock, so no running
 // process needs them. Without the lock they stay, and a write is still atomic.
-func claimDir(dir string) (unlock func()) {
+func claimDir(ctx context.Context, dir string) (unlock func()) {
 	f, err := os.Open(dir)
 	if err != nil {
 		return func() {}
 	}
-	if lock(context.Background(), f) == nil {
+	if lock(ctx, f) == nil {
 		for _, path := range tempFiles(dir) {
 			_ = os.Remove(path) // the next write tries again
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestWriteFileSyncsEveryNewName(t *testing.T) {
@@ -39,11 +40,15 @@ func TestOnlyAbandonedTempFilesAreRemoved(t *testing.T) {
 			}
 		}
 		for name, cleanUp := range map[string]func(){"WriteFile": write, "RemoveTempFiles": func() { RemoveTempFiles(dir) }} {
-			crash := claimDir(dir) // as another instance does while it writes
+			crash := claimDir(t.Context(), dir) // as another instance does while it writes
 			if err := os.WriteFile(filepath.Join(dir, TempPrefix+"other"), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
+			began := time.Now()
 			cleanUp()
+			if waited := time.Since(began); name == "RemoveTempFiles" && waited > 0 {
+				t.Errorf("%s waited for %v", name, waited)
+			}
 			if len(tempFiles(dir)) != 1 {
 				t.Errorf("%s removed the file of a running write", name)
 			}
