@@ -227,6 +227,7 @@ func (p *pool) grow(ctx context.Context, a *attempt) error {
 		m.instance, err = p.start(ctx, m.shared)
 	}
 	if errors.Is(err, errNoSharedMemory) {
+		p.dedicateQueue()
 		m.shared = false
 		m.instance, err = p.start(ctx, false)
 	} else if m.shared && errors.Is(err, guest.ErrDisplaced) { // a dedicated worker shows whose fault it was
@@ -252,6 +253,16 @@ func (p *pool) grow(ctx context.Context, a *attempt) error {
 	p.members = append(p.members, m)
 	p.assign(a, m)
 	return nil
+}
+
+// dedicateQueue sends the waiting attempts to dedicated workers. Otherwise each would in turn wait for a shared
+// worker's memory, and then start a dedicated one beside those that are idle.
+func (p *pool) dedicateQueue() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range p.queue {
+		a.dedicated = true
+	}
 }
 
 // backOff delays a start after repeated crashes. It fails if the delay exceeds a call's timeout.
