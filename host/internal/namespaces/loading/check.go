@@ -19,6 +19,14 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
+// These are errors of a config.Loader.ReadSource for which CheckAll does not blame the definition.
+var (
+	// ErrCodeLost skips the namespace, which could not run with any definition.
+	ErrCodeLost = errors.New("the deployed code is lost")
+	// ErrCodeUnreadable ends the check, which may be repeated.
+	ErrCodeUnreadable = errors.New("the deployed code cannot be read")
+)
+
 // CheckAll opens and closes the loaders of a tenant's namespaces. If any cannot run, the error is an *Error.
 func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, limits config.Deploy, dryRun bool) error {
 	faults := &config.Error{}
@@ -34,7 +42,8 @@ func (o *Opener) CheckAll(ctx context.Context, namespaces []config.Namespace, li
 		switch _, err := check(ctx, ns, limits, nil, trial.Check{DryRun: dryRun}); {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.Is(err, loader.ErrHostResources), errors.As(err, new(*wait.BusyError)), errors.As(err, new(*cache.OverloadedError)):
+		case errors.Is(err, ErrCodeLost):
+		case errors.Is(err, ErrCodeUnreadable), errors.Is(err, loader.ErrHostResources), errors.As(err, new(*wait.BusyError)), errors.As(err, new(*cache.OverloadedError)):
 			return err
 		case err != nil:
 			fault := ns.Code().At

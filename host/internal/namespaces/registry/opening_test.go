@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"testing"
@@ -9,6 +10,8 @@ import (
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/files"
 	"github.com/cocache/cocache/host/internal/deploy"
+	"github.com/cocache/cocache/host/internal/namespaces/loading"
+	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
 
 // storeCode deploys a script to a closed namespace, as a copy from another region does.
@@ -49,6 +52,35 @@ func TestDeployedCodeIsReadAtTheFirstLoad(t *testing.T) {
 		f.define("shop", returning("deployable", "'configured'"))
 		if f.entry("shop/deployable").active().source != running {
 			f.Error("a change of the policy has restarted the deployed code")
+		}
+	})
+}
+
+func TestACheckReadsDeployedCodeInItsTurn(t *testing.T) {
+	withTenants(t, func(f tenantFixture) {
+		const name = "shop~id~deployable"
+		cfg, lost := f.View().Config, deploy.Deployment{Version: 1, Engine: config.JS, SHA256: files.Sum([]byte("lost")), Bytes: 4}
+		if err := f.opts.Deployments.StageArtifact(f.Context(), name, lost.SHA256, []byte("tsol")); err != nil {
+			f.Fatal(err)
+		}
+		if err := f.opts.Deployments.UpdateCopy(f.Context(), cfg.Deploy, name, func(deploy.Copy) (deploy.Copy, bool) {
+			return deploy.Copy{History: []deploy.Deployment{lost}}, true
+		}); err != nil {
+			f.Fatal(err)
+		}
+		proposed := &catalog.Tenant{ID: "id", Namespaces: f.config(returning("deployable", "key")).Namespaces}
+		if err := f.CheckTenant(f.Context(), "shop", proposed, false); err != nil {
+			f.Errorf("lost code refuses a definition: %v", err)
+		}
+
+		ns, err := f.withLiveCode(f.Context(), cfg, definitionsOf(proposed, "shop")["deployable"])
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.redis.Refuse(refusal)
+		defer f.redis.Refuse("")
+		if err := f.opts.Loaders.CheckAll(f.Context(), []config.Namespace{ns}, cfg.Deploy, false); !errors.Is(err, loading.ErrCodeUnreadable) {
+			f.Errorf("after Redis has failed during the wait for a turn: %v", err)
 		}
 	})
 }

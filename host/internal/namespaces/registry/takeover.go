@@ -9,7 +9,6 @@ import (
 	"reflect"
 
 	"github.com/cocache/cocache/host/config"
-	"github.com/cocache/cocache/host/internal/deploy"
 	"github.com/cocache/cocache/host/internal/namespaces/loading"
 	"github.com/cocache/cocache/host/internal/tenants/catalog"
 )
@@ -23,34 +22,28 @@ func (r *Registry) CheckTenant(ctx context.Context, name string, t *catalog.Tena
 		before = definitionsOf(current, name)
 	}
 	after := definitionsOf(t, name)
-	faults := &config.Error{}
-	for _, local := range t.Namespaces { // one at a time, so that only one namespace's code is in memory
+	var changed []config.Namespace
+	for _, local := range t.Namespaces {
 		old, ns := before[local.Name], after[local.Name]
 		if ns.Code() == nil || old.Code() != nil && startsAlike(old, ns) {
 			continue
 		}
-		var changed []config.Namespace
 		if ns.Code().Engine != "" {
 			changed = append(changed, ns)
 		}
-		live, err := r.liveRelease(ctx, cfg, ns)
+		deployed, err := r.withLiveCode(ctx, cfg, ns)
 		if err != nil {
 			return fmt.Errorf("%w: %w", catalog.ErrUnavailable, err)
 		}
-		if live.Code != nil {
-			changed = append(changed, definition{namespace: ns, release: live}.effective())
-		}
-		err = r.opts.Loaders.CheckAll(ctx, changed, cfg.Deploy, dryRun)
-		if failed, ok := errors.AsType[*loading.Error](err); ok {
-			faults.Faults = append(faults.Faults, failed.Faults.Faults...)
-		} else if err != nil {
-			return err
+		if deployed.Code().Uploaded {
+			changed = append(changed, deployed)
 		}
 	}
-	if len(faults.Faults) > 0 {
-		return &loading.Error{Faults: faults}
+	err := r.opts.Loaders.CheckAll(ctx, changed, cfg.Deploy, dryRun)
+	if errors.Is(err, loading.ErrCodeUnreadable) {
+		return fmt.Errorf("%w: %w", catalog.ErrUnavailable, err)
 	}
-	return nil
+	return err
 }
 
 // startsAlike reports whether one loader starts if the other does. The values of the secrets that only
@@ -61,17 +54,29 @@ func startsAlike(a, b config.Namespace) bool {
 	return a.Deployable() == b.Deployable() && reflect.DeepEqual(specA, specB)
 }
 
-// liveRelease has no code unless some is deployed to the namespace, which may be closed.
-func (r *Registry) liveRelease(ctx context.Context, cfg *config.Config, ns config.Namespace) (live deploy.Release, _ error) {
+// withLiveCode returns ns with its deployed code, if it has any. The namespace may be closed. The code is read only
+// when its check has a compiler, because any number of checks can wait for one.
+func (r *Registry) withLiveCode(ctx context.Context, cfg *config.Config, ns config.Namespace) (config.Namespace, error) {
 	if !ns.Deployable() {
-		return live, nil
+		return ns, nil
 	}
 	history, err := r.opts.Deployments.ReadCopy(ctx, cfg.Deploy, ns.Name)
-	live.Deployment = history.Live()
-	if err == nil && live.SHA256 != "" {
-		live.Code, err = r.opts.Deployments.Artifact(ctx, cfg.Deploy, ns.Name, live.Deployment)
+	live := history.Live()
+	if err != nil || live.SHA256 == "" {
+		return ns, err
 	}
-	return live, err
+	ns.Loader = ns.Loader.WithStoredCode(live.Engine, live.SHA256, func(ctx context.Context) ([]byte, error) {
+		switch code, err := r.opts.Deployments.Artifact(ctx, cfg.Deploy, ns.Name, live); {
+		case err != nil:
+			return nil, fmt.Errorf("%w: %w", loading.ErrCodeUnreadable, err)
+		case code == nil:
+			return nil, loading.ErrCodeLost
+		default:
+			return code, nil
+		}
+	})
+	ns.Loader.Version = live.Version
+	return ns, nil
 }
 
 // loaderIsCurrent implements cache.Options.LoaderIsCurrent. It follows a change on its way from Redis to
