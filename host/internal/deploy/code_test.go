@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -104,6 +105,37 @@ func TestAFirstLoadAsksForMissingCode(t *testing.T) {
 		elapse(2 * pollInterval)
 		if got, err := stored.Read(t.Context()); string(got) != "one" {
 			t.Errorf("got %q and the error %v", got, err)
+		}
+	})
+}
+
+func TestLargeCodeReturnsToRedisOneAtATime(t *testing.T) {
+	inFleet(t, func(t *testing.T, f fleet) {
+		const namespaces = 2
+		h, code := f.startHost(namespaces), strings.Repeat("x", maxRestoringBytes/2+1)
+		for i := range namespaces {
+			h.deploy(tenantNamespace(i), code)
+		}
+		var uploads atomic.Int64
+		proceed := make(chan struct{})
+		h.intercept(func(s *l1.RecordScript, _ string) error {
+			if s == uploadScript {
+				uploads.Add(1)
+				<-proceed
+			}
+			return nil
+		})
+		for i := range namespaces {
+			if err := (store{h, tenantNamespace(i)}).deleteArtifact(t.Context(), sum(code)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		elapse(2 * heartbeat)
+		atOnce := uploads.Load()
+		close(proceed)
+		elapse(0)
+		if atOnce != 1 || uploads.Load() != namespaces {
+			t.Errorf("%d uploads at once, and %d in all", atOnce, uploads.Load())
 		}
 	})
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/cocache/cocache/internal/notice"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders/loadmem"
+	"golang.org/x/sync/semaphore"
 )
 
 const (
@@ -72,7 +73,8 @@ type Manager struct {
 	mu        sync.Mutex
 	followers map[string]*Follower // guarded by mu; those that are started and not stopped
 
-	queue *queue
+	queue     *queue
+	restoring *semaphore.Weighted // see maxRestoringBytes
 
 	definitions     atomic.Pointer[Definitions] // nil until ServeTenants
 	tenantFollowers atomic.Int64                // how many of followers belong to tenants
@@ -113,7 +115,7 @@ func NewManager(redis records.Redis, instances *roster.Roster, invalidations *te
 	self := instances.Self()
 	m := &Manager{redis: redis, queue: newQueue(), roster: instances, log: log, id: self.ID, host: self.Host,
 		followers: map[string]*Follower{}, counters: newCounters(), invalidations: invalidations, memory: memory,
-		pollDue: make(chan struct{}, 1), restoreDue: make(chan struct{}, 1)}
+		pollDue: make(chan struct{}, 1), restoreDue: make(chan struct{}, 1), restoring: semaphore.NewWeighted(maxRestoringBytes)}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.withdrawing, m.stopWithdrawing = context.WithCancel(context.Background())
 	m.pauses.start = time.Now()

@@ -13,6 +13,9 @@ import (
 	"github.com/cocache/cocache/runtime/l1"
 )
 
+// maxRestoringBytes limits the code that is in memory on its way back to Redis. A larger artifact goes alone.
+const maxRestoringBytes = 8 << 20
+
 // enqueue has the queue sync an open namespace, or withdraw the report of one that has been closed.
 func (m *Manager) enqueue(namespace string, p priority) {
 	m.queue.merge(namespace, p, func() {
@@ -98,6 +101,12 @@ func (f *Follower) restoreArtifact(ctx context.Context, d Deployment) error {
 	if exists, err := f.store.keep(ctx, d.SHA256); exists || err != nil {
 		return err
 	}
+	// A reservation could be refused, and Redis would then stay without the record.
+	weight := min(int64(d.Bytes), maxRestoringBytes)
+	if err := f.m.restoring.Acquire(ctx, weight); err != nil {
+		return err
+	}
+	defer f.m.restoring.Release(weight)
 	code := f.localArtifact(d)
 	if code == nil {
 		return nil
