@@ -38,7 +38,10 @@ func (e *executor) intercept(peer *server.Peer, name string, args ...string) boo
 	if c == nil {
 		return false
 	}
-	if text, _ := e.refusal.Load().(string); text != "" && e.mayRefuse(name) {
+	if text, _ := e.refusal.Load().(string); text != "" {
+		if !e.mayRefuse(name) {
+			return false // the error for an unknown command must quote it as it was sent
+		}
 		peer.WriteError(text)
 		return true
 	}

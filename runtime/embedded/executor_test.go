@@ -114,6 +114,13 @@ func TestRefusalKeepsTheLimitAndExpiry(t *testing.T) {
 		server.Refuse("LOADING wait")
 		c.want("GET k", "-LOADING wait")
 		connect(t, server.Dial).want("PING", "-LOADING wait")
+		for command, want := range map[string]string{"'ping'": "'ping'", "UNSUBSCRIBE": "unsubscribe"} {
+			other := connect(t, server.Dial)
+			other.send(command)
+			if reply := other.receive(); !strings.Contains(reply, want) {
+				t.Errorf("%s gets %q", command, reply)
+			}
+		}
 		server.Refuse("")
 		time.Sleep(10 * time.Millisecond)
 		c.want("EXISTS k", ":0")
