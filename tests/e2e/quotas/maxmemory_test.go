@@ -20,9 +20,11 @@ deploy: { key: the-key-of-these-instances, dir: state }
 shutdown: { delay: 0s }
 auth: { tokens: { operator: { sha256: $digest(operator), namespaces: ["*"], scopes: [admin, read, write] } } }
 tenants: { plans: { basic: {} } }
+namespaces: { unlimited: { codec: raw } }
 `
 
-// testMaxMemory has one tenant's cache grow to twice what Redis can hold, far below its quota.
+// testMaxMemory has a cache grow to twice what Redis can hold. In a cluster it is a tenant's, and stays far below
+// its quota. Otherwise it is the configuration's, and has none.
 func testMaxMemory(t *testing.T, binary, mode string) {
 	const room, valueBytes = 24 << 20, 48 << 10
 	backend := servicetest.StartBackend(t, mode)
@@ -50,6 +52,10 @@ func testMaxMemory(t *testing.T, binary, mode string) {
 	f.instance(0).Stop() // no instance has those caches open afterwards
 	f.instance(0).Start(t)
 
+	growingCache, growingKeys := "unlimited", "unlimited"
+	if mode == "cluster" {
+		growingCache, growingKeys = "growing/cache", "growing~*~cache"
+	}
 	var writers sync.WaitGroup
 	var stored, refused, storeWrites atomic.Int64
 	deadline := time.Now().Add(2 * time.Minute)
@@ -57,7 +63,7 @@ func testMaxMemory(t *testing.T, binary, mode string) {
 	for w := range 4 {
 		writers.Go(func() {
 			for key := w; isGrowing(); key += 4 {
-				switch r := put(w, "growing/cache", key); {
+				switch r := put(w, growingCache, key); {
 				case r.Status == http.StatusNoContent:
 					stored.Add(1)
 				case r.Status == http.StatusServiceUnavailable && strings.Contains(r.Body, "maxmemory"):
@@ -80,7 +86,7 @@ func testMaxMemory(t *testing.T, binary, mode string) {
 	if time.Now().After(deadline) || evicted < room {
 		t.Error("the cache did not store twice Redis's room, or the evictions were not counted")
 	}
-	closed, growing, small := f.bytesInRedis(t, "closed~*~cache"), f.bytesInRedis(t, "growing~*~cache"), f.bytesInRedis(t, "small~*~cache")
+	closed, growing, small := f.bytesInRedis(t, "closed~*~cache"), f.bytesInRedis(t, growingKeys), f.bytesInRedis(t, "small~*~cache")
 	if closed > room/2 || closed < room/4 || growing < room/4 || small < counts["small"]*valueBytes {
 		t.Errorf("the closed cache has %d bytes, the growing one %d and the small one %d; want the first two about level, and the last whole", closed, growing, small)
 	}
