@@ -56,6 +56,7 @@ routes:
 	in.expect("GET /tags/a", 200, `["x","y"]`)
 	in.expect("GET /tags/empty", 200, `[]`)
 	expectHeaders(t, in.expect("DELETE /orders/1", 405, "read-only"), map[string]string{"Allow": "GET, HEAD"})
+	in.expect("OPTIONS /orders/1", 405, "cors.origins", "Origin: https://a.test", "Access-Control-Request-Method: GET")
 
 	// The API's paths and its Authorization header belong to the application here.
 	in.expect("GET /v1/namespaces?a=%41", 200, `{"key":"/v1/namespaces?a=%41"}`, "Authorization: Bearer unknown")

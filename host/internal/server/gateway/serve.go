@@ -109,7 +109,11 @@ func (x *exchange) serveNamespace() *problem.Problem {
 		return refuseDots()
 	}
 	if x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead {
-		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: "this route is read-only; use GET or HEAD", Allow: "GET, HEAD"}
+		detail := "this route is read-only; use GET or HEAD"
+		if isPreflight(x.Request) {
+			detail = "this route is read-only, so its loader gets no preflight request; list the page's origin in the route's cors.origins"
+		}
+		return &problem.Problem{Status: http.StatusMethodNotAllowed, Code: "method-not-allowed", Detail: detail, Allow: "GET, HEAD"}
 	}
 	key := x.route.KeyOf(x.routedTarget())
 	if resolve := x.namespace.Resolve; resolve != nil {

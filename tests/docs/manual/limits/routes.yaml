@@ -17,7 +17,7 @@ limits:
     common: Size of a response that the proxy caches
     field: limits.max-value-bytes
     scope: entry
-    beyond: The response is served but not cached, with the reason `too-large`.
+    beyond: The response is served but not cached, with the reason `too-large`. A fetch handler fails sooner, at its loader's limits.
   - name: Headers of a response that is cached
     constant: runtime/httpvalue.MaxFieldBytes
     unit: bytes

@@ -9,7 +9,7 @@ limits:
     common: Size of a value
     field: limits.max-value-bytes
     scope: key
-    beyond: 413 `value-too-large`
+    beyond: 413 `value-too-large`. The Redis protocol closes the connection.
   - name: Nesting of a JSON or msgpack value
     constant: runtime/codec.MaxDepth
     scope: key
