@@ -175,7 +175,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		IsConfigured: func(name string) bool { return h.registry.View().IsConfigured(name) },
 		Counted:      func(scope, code string) { h.registry.View().CountClientError(scope, code) }}
 	h.capacity = capacity.New(capacity.Options{Redis: h.backend.Redis, Config: func() *config.Config { return h.registry.View().Config }, Catalog: h.catalog, Log: log,
-		Evicted: func(namespace string, bytes int64) { quota.CountEvicted(h.registry.StorageQuotas(), namespace, bytes) }})
+		Evicted: func(namespace string, bytes int64) { h.registry.CountEvicted(namespace, bytes) }})
 	h.registry = registry.New(h.lifecycle.Deadline(), cfg, registry.Options{Redis: h.backend.Redis, Feed: h.backend.Feed,
 		Catalog: definitions, Region: h.region, Accounts: h.accounts, Usage: h.usage, TenantOpened: h.backend.TenantOpened,
 		Memory: h.resources.Usage, Resources: h.resources, Invalidations: invalidations, KeyStats: keyStats, Errors: errorCounter,

@@ -271,7 +271,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The storage quota of {{ $labels.cocache_namespace }} refuses new data"
-          description: A store is full, or a cache cannot evict enough and sends more reads to its origin. Raise storage.max-bytes, or delete keys. Caches also refuse new data at 95% of Redis's maxmemory.
+          description: A store is full, or a cache cannot evict enough and sends more reads to its origin. Raise storage.max-bytes, or delete keys.
 
       - alert: CocacheReplicationDown
         expr: cocache_replication_up == 0

@@ -71,7 +71,7 @@ func (m memoryReport) redisText(status health.Status) string {
 		return text + ", evictions unknown"
 	}
 	if r.Evictions.Keys == 0 {
-		return text + ", no recent evictions"
+		return text + ", no recent evictions by Redis"
 	}
 	return text + fmt.Sprintf(", %d keys evicted in %.0fs", r.Evictions.Keys, r.Evictions.Seconds)
 }

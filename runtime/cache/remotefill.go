@@ -17,8 +17,8 @@ func (e *FillRefusedError) Error() string { return "the value was not stored: " 
 var (
 	errLeaseEnded   = &FillRefusedError{"the key was invalidated or written, or the lease has expired or was already used"}
 	errBelowFloor   = &FillRefusedError{"its version is older than the last known version of the key"}
-	errOverQuota    = &FillRefusedError{"the namespace has reached storage.max-bytes"}
-	errTagOrQuota   = &FillRefusedError{"one of its tags was invalidated, was expired or could not be recorded, or the namespace has reached storage.max-bytes"}
+	errOverQuota    = &FillRefusedError{"the namespace has reached storage.max-bytes, or Redis its maxmemory"}
+	errTagOrQuota   = &FillRefusedError{"one of its tags was invalidated, was expired or could not be recorded, or " + errOverQuota.Reason}
 	errFillRejected = &FillRefusedError{"the key was invalidated, or Redis did not accept the write"}
 )
 

@@ -312,16 +312,25 @@ func TestErrorsIncludeFailedWrites(t *testing.T) {
 
 func TestEvictionsNameTheLimitThatCausesThem(t *testing.T) {
 	for name, c := range map[string]struct {
-		why          fleetstats.Circumstances
-		code, advice string
+		missed           cause.Cause
+		evictedAt, quota int64 // in MiB
+		code, says       string
 	}{
-		"quota":     {fleetstats.Circumstances{EvictsAtQuota: true}, "quota-too-small", "raise storage.max-bytes"},
-		"maxmemory": {fleetstats.Circumstances{EvictsAtQuota: true, EvictsForRedis: true}, "evictions", "raise Redis's maxmemory"},
+		"quota":                     {cause.Evicted, 2, 2, "quota-too-small", "raise storage.max-bytes"},
+		"lowered quota":             {cause.Evicted, 2, 1, "quota-too-small", "raise storage.max-bytes"},
+		"raised quota":              {cause.Evicted, 2, 8, "evictions", "its earlier storage.max-bytes of 2MiB"},
+		"removed quota":             {cause.Evicted, 2, 0, "evictions", "its earlier storage.max-bytes of 2MiB"},
+		"maxmemory":                 {cause.Evicted, 0, 64, "evictions", "raise Redis's maxmemory"},
+		"maxmemory without a quota": {cause.Evicted, 0, 0, "evictions", "raise Redis's maxmemory"},
+		"new keys":                  {cause.New, 0, 0, "new-keys", "evicted 3.0 MiB in the last minute to keep Redis below its maxmemory"},
 	} {
-		ns := cacheWith(500, cause.Evicted)
-		ns.Circumstances = c.why
-		findings := serviceWith(fleetstats.View{}).Of(ns).Findings
-		if len(findings) != 1 || findings[0].Code != c.code || !strings.Contains(findings[0].Advice, c.advice) {
+		ns := cacheWith(100, c.missed)
+		ns.Traffic.EvictedBytes = 3 << 20
+		ns.Circumstances.LastEviction = &figures.Eviction{QuotaBytes: c.evictedAt << 20}
+		var definition config.Namespace
+		definition.Storage.MaxBytes = c.quota << 20
+		findings := (&Service{Definition: func(string) config.Namespace { return definition }}).Of(ns).Findings
+		if len(findings) != 1 || findings[0].Code != c.code || !strings.Contains(fmt.Sprint(findings), c.says) {
 			t.Errorf("%s: %+v", name, findings)
 		}
 	}

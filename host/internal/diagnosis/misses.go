@@ -170,7 +170,7 @@ func (e *examination) newKeys() string {
 
 func (e *examination) describeNewKeys(f *Finding, c cause.Count) (minShare float64) {
 	f.Code, f.suspects = "new-keys", 0
-	f.Evidence = []string{e.newKeys()}
+	f.Evidence = []string{e.newKeys(), e.evictedLately()}
 	simulated, parameters := e.details.WithoutParameters, e.details.Parameters
 	gain := e.share(c) * min(simulated.Hits/e.KeyStats.Misses.New, 1)
 	if len(parameters) == 0 || gain < missShare.margin {

@@ -37,6 +37,8 @@ type Figures struct {
 	RateLimited      uint64                       `json:"rateLimited"`     // requests
 	InflightLimited  uint64                       `json:"inflightLimited"` // requests
 	Times            Times                        `json:"times"`
+	// EvictedBytes were in Redis, in entries that could still be served. The instance that evicts them counts them.
+	EvictedBytes uint64 `json:"-"`
 	// Storage is nil without a storage quota.
 	Storage *Storage `json:"storage,omitempty"`
 	// Loader is nil without one.
@@ -76,11 +78,8 @@ type Storage struct {
 	UsedBytes int64  `json:"usedBytes"` // an estimate
 	Measured  bool   `json:"measured"`  // if false, UsedBytes may lack data that was stored earlier
 	Refused   uint64 `json:"refused"`   // writes and fills
-	// EvictedBytes were in entries that could still be served. The instance that evicts them counts them.
+	// EvictedBytes repeats Figures.EvictedBytes for the JSON.
 	EvictedBytes uint64 `json:"evictedBytes"`
-	// These say why the cache has evicted lately: at its quota, or near Redis's maxmemory.
-	EvictsAtQuota  bool `json:"-"`
-	EvictsForRedis bool `json:"-"`
 }
 
 // Loader are the engine's. Fields and their order are those that engines tell.

@@ -66,7 +66,8 @@ func (f Figures) with(g Figures, c counter, now gauge) Figures {
 		RateLimited: c(f.RateLimited, g.RateLimited), InflightLimited: c(f.InflightLimited, g.InflightLimited),
 		Times: Times{Reads: c.histograms(f.Times.Reads, g.Times.Reads), Loads: c.histogram(f.Times.Loads, g.Times.Loads),
 			LeaseWaits: c.histogram(f.Times.LeaseWaits, g.Times.LeaseWaits)},
-		Loader: loaderWith(f.Loader, g.Loader, c, now), Storage: storageWith(f.Storage, g.Storage, c, now),
+		EvictedBytes: c(f.EvictedBytes, g.EvictedBytes),
+		Loader:       loaderWith(f.Loader, g.Loader, c, now), Storage: storageWith(f.Storage, g.Storage, c, now),
 	}
 }
 
@@ -76,8 +77,7 @@ func storageWith(f, g *Storage, c counter, now gauge) *Storage {
 	}
 	f, g = cmp.Or(f, &Storage{}), cmp.Or(g, &Storage{})
 	return &Storage{MaxBytes: now(f.MaxBytes, g.MaxBytes), UsedBytes: now(f.UsedBytes, g.UsedBytes),
-		Measured: f.Measured || g.Measured, Refused: c(f.Refused, g.Refused), EvictedBytes: c(f.EvictedBytes, g.EvictedBytes),
-		EvictsAtQuota: f.EvictsAtQuota || g.EvictsAtQuota, EvictsForRedis: f.EvictsForRedis || g.EvictsForRedis}
+		Measured: f.Measured || g.Measured, Refused: c(f.Refused, g.Refused), EvictedBytes: c(f.EvictedBytes, g.EvictedBytes)}
 }
 
 func loaderWith(f, g *Loader, c counter, now gauge) *Loader {

@@ -60,6 +60,8 @@ type Recorder struct {
 	limited      atomic.Uint64 // for their rate
 	full         atomic.Uint64 // for what others had brought
 	failure      atomic.Pointer[Failure]
+	evictedBytes atomic.Uint64
+	eviction     atomic.Pointer[Eviction] // the last
 }
 
 // Failure is a load that failed.
@@ -123,7 +125,7 @@ func (r *Recorder) LastFailure() (f *Failure, ended bool) {
 
 // Figures are what was recorded.
 func (r *Recorder) Figures() Figures {
-	f := Figures{RateLimited: r.limited.Load(), InflightLimited: r.full.Load(), Times: Times{Reads: map[string]Histogram{},
+	f := Figures{RateLimited: r.limited.Load(), InflightLimited: r.full.Load(), EvictedBytes: r.evictedBytes.Load(), Times: Times{Reads: map[string]Histogram{},
 		Loads: r.loads.histogram(LoadBounds), LeaseWaits: r.waits.histogram(WaitBounds)}}
 	for source := range cache.Source(cache.Sources) {
 		if source != cache.FromL2 {

@@ -81,6 +81,7 @@ func CountsOf(f Figures) Counts {
 		FailedLoads:   loads["error"] + loads["timeout"] + loads["limit"] + loads["retry"],
 		Limited:       f.RateLimited + f.InflightLimited + loads["rejected"],
 		Evictions:     f.L2.Evictions,
+		EvictedBytes:  f.EvictedBytes,
 		Passes:        sum(f.Passes),
 		Responses:     Responses{f.Responses["1xx"], f.Responses["2xx"], f.Responses["3xx"], f.Responses["4xx"], f.Responses["5xx"]},
 	}
@@ -96,7 +97,6 @@ func CountsOf(f Figures) Counts {
 	c.Writes -= min(c.Writes, f.Retries) // a retry is counted just before its outcome
 	if f.Storage != nil {
 		c.Limited += f.Storage.Refused
-		c.EvictedBytes = f.Storage.EvictedBytes
 	}
 	return c
 }

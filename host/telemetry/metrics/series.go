@@ -121,7 +121,7 @@ var (
 		"Estimated bytes that a namespace with a quota stores in Redis. It appears after the first scan of Redis. "+
 			"All instances report the same total, so aggregate it with max.")
 	quotaDesc        = desc("cocache_storage_max_bytes", "The namespace's storage.max-bytes.")
-	overQuotaDesc    = desc("cocache_storage_refused_total", "Writes and fills that were not stored because of storage.max-bytes, or because Redis was near its maxmemory.")
+	overQuotaDesc    = desc("cocache_storage_refused_total", "Writes and fills that were not stored because of storage.max-bytes.")
 	evictedBytesDesc = desc("cocache_storage_evicted_bytes_total",
 		"Bytes of entries that could still be served, and that this instance has evicted from a cache in Redis to make room.")
 )
@@ -158,10 +158,12 @@ func collect(out chan<- prometheus.Metric, namespace string, f figures.Figures) 
 		out <- prometheus.MustNewConstMetric(cpuDesc, prometheus.CounterValue, l.CPUTime.Seconds(), namespace)
 		out <- prometheus.MustNewConstMetric(secondsDesc, prometheus.CounterValue, time.Duration(f.Times.Loads.Nanoseconds).Seconds(), namespace)
 	}
+	if f.Storage != nil || f.EvictedBytes > 0 {
+		s.counter(evictedBytesDesc, f.EvictedBytes)
+	}
 	if q := f.Storage; q != nil {
 		s.gauge(quotaDesc, q.MaxBytes)
 		s.counter(overQuotaDesc, q.Refused)
-		s.counter(evictedBytesDesc, q.EvictedBytes)
 		if q.Measured {
 			s.gauge(storedDesc, q.UsedBytes)
 		}

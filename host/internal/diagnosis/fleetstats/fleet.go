@@ -101,16 +101,14 @@ type Circumstances struct {
 	// See the methods of originstats.Meter with these names.
 	Lockout       *originstats.Lockout `json:"lockout,omitempty"`
 	LoaderStarted bool                 `json:"loaderStarted,omitempty"`
-	// See figures.Storage. These outlast the minute, because a quiet cache evicts less often than that.
-	EvictsAtQuota  bool `json:"evictsAtQuota,omitempty"`
-	EvictsForRedis bool `json:"evictsForRedis,omitempty"`
+	// LastEviction outlasts the minute, because a quiet cache evicts less often than that.
+	LastEviction *figures.Eviction `json:"lastEviction,omitempty"`
 }
 
 // reading is what a report needs of a namespace's figures.
 type reading struct {
-	usage   // whose activity is the total since the namespace was opened
-	at      time.Time
-	storage *figures.Storage // nil without a quota
+	usage // whose activity is the total since the namespace was opened
+	at    time.Time
 }
 
 // next returns the reading of a sample. last is the one before, or zero.
@@ -122,7 +120,7 @@ func (last reading) next(s *Sample, now time.Time) reading {
 		s.Figures = s.ReadFigures()
 	}
 	f := s.Figures
-	return reading{usage{activityOf(f, s.Answers), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now, f.Storage}
+	return reading{usage{activityOf(f, s.Answers), f.L2.Bytes, f.Invalidations.Pending, f.Loads.OpenCircuits, s.SlowestLoad}, now}
 }
 
 // Source describes this instance, and finds the others.
@@ -266,9 +264,6 @@ func (m *Monitor) measure(endPeriod bool) *report {
 		}
 		read := earlier[s.Serial].next(&s, now)
 		readings[s.Serial] = read
-		if read.storage != nil {
-			s.EvictsAtQuota, s.EvictsForRedis = read.storage.EvictsAtQuota, read.storage.EvictsForRedis
-		}
 		if read.activity != (activity{}) {
 			counted[s.Serial] = read.activity
 		}

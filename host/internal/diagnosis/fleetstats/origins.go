@@ -54,8 +54,9 @@ func (n *Namespace) addOrigins(rows []originstats.Row) {
 
 func (c *Circumstances) add(other Circumstances) {
 	c.LoaderStarted = c.LoaderStarted || other.LoaderStarted
-	c.EvictsAtQuota = c.EvictsAtQuota || other.EvictsAtQuota
-	c.EvictsForRedis = c.EvictsForRedis || other.EvictsForRedis
+	if e := other.LastEviction; e != nil && (c.LastEviction == nil || e.At.After(c.LastEviction.At)) {
+		c.LastEviction = e
+	}
 	if c.Lockout == nil || other.Lockout == nil {
 		c.Lockout = cmp.Or(c.Lockout, other.Lockout)
 		return

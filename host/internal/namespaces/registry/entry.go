@@ -188,6 +188,9 @@ func (e *entry) figures() figures.Figures {
 	ofCache.Misses = e.keyStats.Misses()
 	all := own.Plus(ofCache)
 	all.Storage = v.storage.Figures()
+	if all.Storage != nil {
+		all.Storage.EvictedBytes = all.EvictedBytes
+	}
 	return all
 }
 

@@ -27,6 +27,9 @@ func TestNearlyFullRedisHoldsBackEveryCacheAndNoStore(t *testing.T) {
 			if _, err := s.api.Store.Put(f.Context(), "k", []byte("1"), cache.PutOptions{}); err != nil {
 				f.Errorf("the %s store: %v", name, err)
 			}
+			if quota := c.storage.Figures(); quota != nil && quota.Refused != 0 {
+				f.Errorf("the refusal counts as the quota's: %+v", quota)
+			}
 			c.Release()
 			s.Release()
 		}

@@ -213,7 +213,7 @@ func (v *Version) buildSpace(ctx context.Context, predecessor *Version, lazy boo
 		v.offerOpening()
 	}
 	if v.storage != nil && !e.kind.Sole() {
-		v.storage.Evict, v.storage.Gate = v.api.Keyspace.Evict, r.opts.Gate
+		v.storage.Evict, v.storage.Gate = v.evictAtQuota, r.opts.Gate
 		v.storage.HasTags = v.config.Policy.Tags
 	}
 	return nil

@@ -91,8 +91,6 @@ func (q *Quota) endCleanup(began time.Time, measured int64, job *eviction.Job) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.cleanedAt = began
-	q.evictedBytes += uint64(job.Freed.EvictedBytes)
-	q.hasEvictedAtQuota = q.hasEvictedAtQuota || job.Freed.EvictedBytes > 0
 	q.staysFull = measured-job.Freed.Bytes >= q.highMark()
 	if job.Freed.Entries == 0 {
 		q.nextCleanup = time.Now().Add(cleanupRest * job.Spent)

@@ -62,7 +62,7 @@ func TestOnlyAMeasurementDecidesAnEviction(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				redis := newRedis(t)
-				q, _ := evicting(redis, math.MaxInt64)
+				q, goal := evicting(redis, math.MaxInt64)
 				other := New(redis, "ns", 3200, nil)
 				reserve(t, q, c.before)
 				_ = q.Reserve(c.refused)
@@ -71,8 +71,8 @@ func TestOnlyAMeasurementDecidesAnEviction(t *testing.T) {
 					return c.measured
 				}
 				measure(t, "a", q)
-				if got := q.Figures(); got.EvictedBytes != uint64(c.evicted) || got.UsedBytes != c.estimate {
-					t.Errorf("got %+v, want %d bytes evicted and %d left", got, c.evicted, c.estimate)
+				if got := q.Figures(); goal.Free != c.evicted || got.UsedBytes != c.estimate {
+					t.Errorf("got %+v after %+v, want %d bytes evicted and %d left", got, *goal, c.evicted, c.estimate)
 				}
 			})
 		})
@@ -121,25 +121,6 @@ func TestSuspendedCacheKeepsItsValues(t *testing.T) {
 		if *goal != (cache.Eviction{}) {
 			t.Errorf("the goal is %+v", *goal)
 		}
-	})
-}
-
-func TestFiguresSayWhyACacheEvicts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		redis := newRedis(t)
-		q, _ := evicting(redis, math.MaxInt64)
-		expect := func(when string, measured int64, atQuota, forRedis bool) {
-			redis.scan = func() int64 { return measured }
-			measure(t, when, q)
-			if f := q.Figures(); f.EvictsAtQuota != atQuota || f.EvictsForRedis != forRedis {
-				t.Errorf("%s: %+v", when, f)
-			}
-		}
-		CountEvicted([]*Quota{q}, "ns", 100)
-		expect("maxmemory", 2000, false, true)
-		time.Sleep(evictionMemory)
-		expect("quota", 3000, true, false)
-		expect("flush", 100, false, false)
 	})
 }
 

@@ -20,8 +20,6 @@
 //     keep 1/4 of it. A suspended cache evicts nothing that could be served, because it cannot refill.
 //   - A versioned entry leaves a tombstone until it would have expired, for at most tombstone-ttl. It
 //     stays if its value is smaller than that tombstone.
-//
-// The instance that scans counts the evicted bytes, so the figures of all instances must be added up.
 package quota
 
 import (
@@ -47,8 +45,6 @@ const (
 	maxRefusalAge = 50 * time.Millisecond
 	// retryDelay is how long writes do not wait for a report after one has failed.
 	retryDelay = time.Second
-	// evictionMemory is how long an eviction near Redis's maxmemory counts as the cause of misses.
-	evictionMemory = time.Hour
 )
 
 var (
@@ -102,14 +98,9 @@ type meter struct {
 
 	refusedBytes int64     // since this instance's last scan, of writes for which an eviction can make room
 	lead         int64     // how far that scan has lowered the marks
-	evictedBytes uint64    // by this instance
 	cleanedAt    time.Time // when the last cleanup began
 	nextCleanup  time.Time // none begins earlier
 	staysFull    bool      // the last cleanup could not get below the high mark
-
-	// For the diagnosis.
-	hasEvictedAtQuota bool
-	evictedForRedisAt time.Time
 
 	suspendFor     time.Duration // the tombstone-ttl of a versioned cache; otherwise 0
 	floorDroppedAt time.Time     // by any instance
@@ -135,10 +126,7 @@ func New(redis Redis, namespace string, maxBytes int64, previous *Quota) *Quota 
 func (q *Quota) Reserve(bytes int64) error {
 	if q.Gate != nil {
 		if err := q.Gate.Reserve(bytes); err != nil {
-			q.mu.Lock()
-			defer q.mu.Unlock()
-			q.refused++
-			return err
+			return err // which is no refusal by the quota
 		}
 	}
 	return q.reserve(bytes, forValue)
@@ -233,30 +221,15 @@ func (q *Quota) Flush(ctx context.Context) {
 	}
 }
 
-// Figures returns the current use of the quota, or nil if q is nil.
+// Figures returns the current use of the quota, without the evicted bytes, or nil if q is nil.
 func (q *Quota) Figures() *figures.Storage {
 	if q == nil {
 		return nil
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	used := q.shared.used + q.unreported
-	isStillFull := used >= q.maxBytes/5*2 // an eviction leaves about half, so a cache with less has lost its entries
-	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: used,
-		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused, EvictedBytes: q.evictedBytes,
-		EvictsAtQuota: q.hasEvictedAtQuota && isStillFull, EvictsForRedis: time.Since(q.evictedForRedisAt) < evictionMemory}
-}
-
-// CountEvicted adds bytes that were evicted for another reason than a quota to the namespace's figures, if it is among quotas.
-func CountEvicted(quotas []*Quota, namespace string, bytes int64) {
-	for _, q := range quotas {
-		if q.namespace == namespace && bytes > 0 {
-			q.mu.Lock()
-			q.evictedBytes += uint64(bytes)
-			q.evictedForRedisAt = time.Now()
-			q.mu.Unlock()
-		}
-	}
+	return &figures.Storage{MaxBytes: q.maxBytes, UsedBytes: q.shared.used + q.unreported,
+		Measured: !q.shared.measuredAt.IsZero(), Refused: q.refused}
 }
 
 // report adds the unreported bytes to the estimate in Redis and reads it. If another goroutine is

@@ -77,9 +77,9 @@ func TestReportAddsUpInstancesAndNamespaces(t *testing.T) {
 		counted := figures.Figures{
 			Reads:  map[string]map[string]uint64{"l2": {"value": 3}, "loader": {"value": 1, "absent": 1}},
 			Writes: map[string]map[string]uint64{"put": {"applied": 4}, "invalidate": {"applied": 3}}, Retries: 3,
-			Loads:   figures.Loads{Outcomes: map[string]uint64{"value": 1, "absent": 1, "rejected": 9}},
-			Loader:  &figures.Loader{CPUTime: 1500 * time.Millisecond, SentBytes: 1 << 50, ReceivedBytes: 7},
-			Storage: &figures.Storage{EvictedBytes: 11},
+			Loads:        figures.Loads{Outcomes: map[string]uint64{"value": 1, "absent": 1, "rejected": 9}},
+			Loader:       &figures.Loader{CPUTime: 1500 * time.Millisecond, SentBytes: 1 << 50, ReceivedBytes: 7},
+			EvictedBytes: 11,
 		}
 		for _, name := range []string{"shop~id~users", "shop~id~users", "shop~id~dropped", "shop~earlier~users"} {
 			l := f.start()

@@ -41,6 +41,7 @@ func (o *Operator) Samples() iter.Seq[fleetstats.Sample] {
 			s.StartError = v.StartError()
 			s.Origins, s.SlowestLoad = v.Origins().Recent()
 			s.Lockout, s.LoaderStarted = v.Origins().Lockout(), v.Origins().LoaderStarted()
+			s.LastEviction = v.LastEviction()
 			s.LastError, _ = v.Counters().LastFailure()
 			if code := ns.Code(); code != nil {
 				s.Engine = string(code.Engine)
