@@ -93,13 +93,13 @@ var incidentsOfMisses = map[string]incident{
 		origin: largeFiles, everySecond: expectEvictions}},
 	"Vary": {before: proxyScene.with(scene{request: "GET /item/{key}\nUser-Agent: browser {n}"}), cause: cause.Variant, code: "variants",
 		during: scene{origin: answering(200, "1", lifetime, "Vary: Accept, User-Agent")}, says: []string{"header User-Agent"}},
-	"three languages": {before: staticSite, during: scene{request: browsing("Accept-Language", "en-US", "de", "fr")},
+	"three languages": {before: staticSite("Accept-Language", "en-US"), during: scene{request: browsing("Accept-Language", "en-US", "de", "fr")},
 		cause: cause.ImpliedVariant, code: "implied-variants", says: []string{"header Accept-Language ", "implied-vary: false"}, never: "en-US",
 		advised: &scene{route: "namespace: shop, implied-vary: false"}},
-	"versions of an app": {before: staticSite, during: scene{request: browsing("X-App-Version", "1.7", "1.8", "2.0")},
+	"versions of an app": {before: staticSite("X-App-Version", "1.7"), during: scene{request: browsing("X-App-Version", "1.7", "1.8", "2.0")},
 		code: "implied-variants", says: []string{"header X-App-Version ", "harmless-headers"}, never: "implied-vary",
 		advised: &scene{route: "namespace: shop, harmless-headers: [X-App-Version]"}},
-	"languages that the origin names": {before: staticSite, code: "ttl-too-short", never: "implied-vary",
+	"languages that the origin names": {before: staticSite("Accept-Language", "en-US"), code: "ttl-too-short", never: "implied-vary",
 		during: scene{request: browsing("Accept-Language", "en-US", "de", "fr"), origin: staticFiles("Vary: Accept-Language")}},
 	"writer has stopped": {cause: cause.Unfilled, code: "unfilled", says: []string{"100% of reads find no entry", "0 writes"},
 		before: scene{loader: "none", everySecond: sendingAll("PUT " + keysPath + "{key}")}},
@@ -141,7 +141,10 @@ func expectEvictions(s *stage) {
 	}
 }
 
-var staticSite = proxyScene.with(scene{settings: "ttl: 1m", origin: staticFiles()})
+// staticSite reads the files that browsing reads, so that as many of them expire before an incident as after its remedy.
+func staticSite(header, value string) scene {
+	return proxyScene.with(scene{settings: "ttl: 1m", origin: staticFiles(), request: browsing(header, value)})
+}
 
 // staticFiles states no lifetime. The first segment of a path is its media type.
 func staticFiles(headers ...string) http.HandlerFunc {
