@@ -27,7 +27,8 @@ func (s *store) absenceWarning() string {
 		listed += fmt.Sprintf(" and %d more", excess)
 	}
 	return fmt.Sprintf("Redis lacks %d of the %d tenants that this instance knows (%s), so it has lost data, or is another server or database; "+
-		"their definitions, tokens, secrets and code are restored, but their stores and usage totals are lost, "+
+		"their definitions, tokens and secrets are restored, and so is the code of each namespace that a running instance has ever opened, "+
+		"but their stores and usage totals are lost, "+
 		"and invalidations do not reach instances that use another server; to move the data, follow the guide \"Move to another Redis\"",
 		len(names), s.count.Load(), listed)
 }
