@@ -72,8 +72,8 @@ func TestNothingIsWrittenAfterRemoveCopies(t *testing.T) {
 	inFleet(t, func(t *testing.T, f fleet) {
 		a, b, name := f.startHost(1), f.startHost(1), tenantNamespace(0)
 		resume := make(chan struct{})
-		b.intercept(func(s *l1.RecordScript, _ string) error {
-			if s == chunkScript { // b is about to write its first disk copy
+		b.intercept(func(_ *l1.RecordScript, key string) error {
+			if key == (store{namespace: name}).recordKey() { // b has not yet created the directory of its first disk copy
 				<-resume
 			}
 			return nil

@@ -112,7 +112,7 @@ func TestFullNamespaceOnOneInstanceLeavesScansToAnother(t *testing.T) {
 			q, m := New(redis, name, limit, nil), &Monitor{Redis: redis, Log: slog.New(slog.DiscardHandler)}
 			quotas = append(quotas, q)
 			go m.Run(t.Context(), func() []*Quota { return []*Quota{q} })
-			time.Sleep(tick / 3)
+			time.Sleep(tick / 5) // whole milliseconds, so that Redis's rounding does not decide who is due first
 		}
 		for range 10 {
 			_, measured := redis.during(func() {
