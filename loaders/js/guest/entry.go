@@ -200,7 +200,8 @@ func (r *run) outcome(v goja.Value, batch bool) loader.Outcome {
 		encoded    []byte
 	}
 	err := r.guarded(func() (err error) {
-		if found.isResponse = r.realm.IsResponse(v); !found.isResponse {
+		found.isResponse = r.realm.IsResponse(v)
+		if !found.isResponse {
 			found.encoded, err = r.vs.Encode(v, r.script.Codec)
 		}
 		return err
