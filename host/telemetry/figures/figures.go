@@ -72,14 +72,13 @@ type L2 struct {
 	Renewals  uint64 `json:"renewals"`
 }
 
-// Storage is a namespace's use of its storage quota. Only Refused is specific to this process.
+// Storage is a namespace's use of its storage quota. Only EvictedBytes and Refused are specific to this process.
 type Storage struct {
-	MaxBytes  int64  `json:"maxBytes"`
-	UsedBytes int64  `json:"usedBytes"` // an estimate
-	Measured  bool   `json:"measured"`  // if false, UsedBytes may lack data that was stored earlier
-	Refused   uint64 `json:"refused"`   // writes and fills
-	// EvictedBytes repeats Figures.EvictedBytes for the JSON.
-	EvictedBytes uint64 `json:"evictedBytes"`
+	MaxBytes     int64  `json:"maxBytes"`
+	UsedBytes    int64  `json:"usedBytes"`    // an estimate
+	EvictedBytes uint64 `json:"evictedBytes"` // repeats Figures.EvictedBytes for the JSON
+	Measured     bool   `json:"measured"`     // if false, UsedBytes may lack data that was stored earlier
+	Refused      uint64 `json:"refused"`      // writes and fills
 }
 
 // Loader are the engine's. Fields and their order are those that engines tell.

@@ -135,7 +135,7 @@ func TestJSON(t *testing.T) {
 		`"leases":{"word":1},"remoteLeases":{"word":1},"fills":{"word":1},"writes":{"word":{"word":1}},"retries":1,"rejectedWrites":1,"refreshes":{"word":1},"resets":{"word":1},` +
 		`"invalidations":{"sent":1,"received":1,"pending":1,"dropped":1},"waiters":1,"l2":{"entries":1,"bytes":1,"evictions":1,"renewals":1},"rateLimited":1,"inflightLimited":1,` +
 		`"times":{"reads":{"word":{"count":1,"nanoseconds":1}},"loads":{"count":1,"nanoseconds":1},"leaseWaits":{"count":1,"nanoseconds":1}},` +
-		`"storage":{"maxBytes":1,"usedBytes":1,"measured":true,"refused":1,"evictedBytes":1}}`
+		`"storage":{"maxBytes":1,"usedBytes":1,"evictedBytes":1,"measured":true,"refused":1}}`
 	if err != nil || string(text) != want {
 		t.Errorf("%s, %v\nwant %s", text, err, want)
 	}
