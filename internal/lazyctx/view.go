@@ -30,13 +30,14 @@ func endedView(err, cause error) *view {
 
 func liveView() *view {
 	s := &source{done: make(chan struct{})}
-	v := &view{source: s}
-	v.Context, s.cancel = context.WithCancel(s)
-	return v
+	s.view.source = s
+	s.view.Context, s.cancel = context.WithCancel(s)
+	return &s.view
 }
 
 // source is the parent of a live view. A CancelFunc alone could not give derived contexts the error DeadlineExceeded.
 type source struct {
+	view   view
 	done   chan struct{}
 	reason atomic.Pointer[view]
 	notify func()

@@ -210,7 +210,7 @@ type run struct {
 	lastGap        string      // the message of the last missing feature that the script has met
 
 	trampoline goja.Callable // calls tried; reused because creating a function is expensive
-	tried      func()
+	tried      func() error
 
 	answerProto *goja.Object
 	freeze      goja.Callable

@@ -19,20 +19,28 @@ const maxPending = 4096
 // try runs f inside the engine, so that what script code throws in it becomes
 // an error, of the engine's types. Promise jobs that became ready run too.
 func (r *run) try(f func() error) error {
-	var inner error
 	if r.trampoline == nil {
 		r.trampoline, _ = goja.AssertFunction(r.rt.ToValue(func(goja.FunctionCall) goja.Value {
-			r.tried()
+			if err := r.tried(); err != nil {
+				return r.rt.ToValue(&triedError{err})
+			}
 			return goja.Undefined()
 		}))
 	}
-	r.tried = func() { inner = f() }
+	r.tried = f
 	r.asyncContext.enter(&r.firstFrame)
-	if _, err := r.trampoline(goja.Undefined()); err != nil {
+	result, err := r.trampoline(goja.Undefined())
+	if err != nil {
 		return err
 	}
-	return inner
+	if failed, ok := result.Export().(*triedError); ok {
+		return failed.err
+	}
+	return nil
 }
+
+// triedError carries an error through the engine, so that a call that succeeds allocates nothing for one.
+type triedError struct{ err error }
 
 // guarded is try with an error that can be handed out.
 func (r *run) guarded(f func() error) error {
