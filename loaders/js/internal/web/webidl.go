@@ -80,7 +80,7 @@ func typeOf(v goja.Value) string {
 // pair is an entry of a Headers or a URLSearchParams.
 type pair struct{ name, value string }
 
-// pairList is the state of a class that iterates over pairs. pairAt is called anew for each step, so a loop sees
+// pairList is the state of a class that iterates over pairs. pairAt is called again for each step, so a loop sees
 // the changes that it makes.
 type pairList interface {
 	pairAt(i int) (p pair, ok bool)
