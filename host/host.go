@@ -30,6 +30,7 @@ import (
 	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/host/internal/fleet/roster"
 	"github.com/cocache/cocache/host/internal/instance/backend"
+	"github.com/cocache/cocache/host/internal/instance/disk"
 	"github.com/cocache/cocache/host/internal/instance/lifecycle"
 	"github.com/cocache/cocache/host/internal/instance/memory"
 	"github.com/cocache/cocache/host/internal/namespaces/access"
@@ -63,6 +64,7 @@ type Host struct {
 	resources   memory.Resources
 	listeners   *server.Listeners
 	backend     *backend.Backend
+	disk        disk.Disk
 	roster      *roster.Roster
 	catalog     *catalog.Catalog
 	logs        *tenantlog.Store
@@ -139,6 +141,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 		h.resources.Close()
 		return nil, errors.Join(err, h.listeners.Shutdown(context.Background()))
 	}
+	h.disk = disk.Open(cfg, log)
 	h.roster = roster.New(h.backend.Redis, o.Version)
 	self := h.roster.Self()
 	var shared records.Redis // the embedded store has no other instance to share with
@@ -166,7 +169,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	if cfg.Tenants.Enabled() {
 		definitions = h.catalog
 	}
-	h.loaders = loading.NewOpener(loading.Options{Log: log, Logs: h.logs, Worker: o.Worker, Resources: h.resources,
+	h.loaders = loading.NewOpener(loading.Options{Log: log, Logs: h.logs, Worker: o.Worker, Resources: h.resources, Disk: h.disk.Store,
 		ReportCPU: func(tenant string, cpu time.Duration) { h.accounts.Of(tenant).ChargeCPU("", cpu) }})
 	h.region = region.New(cfg, region.Options{Redis: h.backend.Redis, Tenants: h.catalog, Storage: h.storage, UntilStop: h.lifecycle.UntilStop, Log: log,
 		Invalidations: invalidations})
@@ -183,7 +186,7 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	h.queueSaver = h.registry.SaveQueues()
 	h.replication = replication.New(h.registry, h.catalog, h.backend.Redis, watermarks, log)
 	purger := purge.New(cfg, purge.Options{Redis: h.backend.Redis, LogRedis: h.backend.Logs, Logs: h.logs, Deployments: h.deployments,
-		CompiledDir: h.loaders.UploadCacheDir()})
+		CompiledDir: h.loaders.UploadCacheDir(), Disk: h.disk.Store})
 	h.fileNames = purge.NewNames(purger, h.region, log)
 	h.removals = purge.NewQueue(purge.QueueOptions{Catalog: h.catalog, Registry: h.registry, Storage: purger, Usage: h.usage,
 		Region: h.region, Redis: shared, Self: self, Log: log})
@@ -200,13 +203,14 @@ func assemble(cfg *config.Config, o Options) (_ *Host, err error) {
 	}
 	h.operator = operator.New(operator.Parts{Lifecycle: h.lifecycle, Backend: h.backend, Registry: h.registry, Reloader: h.reloader,
 		Replication: h.replication, Region: h.region, Mirror: h.mirror, FileNames: h.fileNames, Removals: h.removals, Deployments: h.deployments, Roster: h.roster,
-		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, LocalBudget: h.resources.Local, Figures: m.Figures,
+		Catalog: h.catalog, Tenants: h.tenants, Capacity: h.capacity, LocalBudget: h.resources.Local, Disk: h.disk, Figures: m.Figures,
 		KeyStats: keyStats, Invalidations: invalidations, Member: h.member, Errors: errorCounter.Counts}, shared)
 	h.handlers = &server.Handlers{Version: o.Version, Registry: h.registry, Operator: h.operator, Catalog: h.catalog, Tenants: h.tenants, Deployments: h.deployments,
 		Region: h.region, Mirror: h.mirror, Logs: h.logs, Lifecycle: h.lifecycle, Metrics: m, Tracer: o.Tracer, Log: log, LogLevel: o.Levels}
 
 	m.Register(h.deployments)
 	m.Register(h.tenants)
+	m.Register(h.disk)
 	if h.region != nil {
 		m.Register(region.Metrics(h.region.Stats))
 		m.Register(mirror.Metrics(h.mirror.Followers))
@@ -283,6 +287,7 @@ func (h *Host) Close() error {
 	h.member.Leave(h.registry.QueueOutcome())
 	h.usage.Close()
 	h.loaders.Close()
+	err = errors.Join(err, h.disk.Close())
 	h.backend.Close()
 	h.resources.Close()
 	return err

@@ -32,7 +32,14 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	goleak.VerifyTestMain(m)
+	state, err := os.MkdirTemp("", "cocache-state") // instead of the user's home directory
+	if err != nil || os.Setenv("XDG_STATE_HOME", state) != nil {
+		log.Fatal("cannot create a state directory: ", err)
+	}
+	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
+		_ = os.RemoveAll(state)
+		os.Exit(code)
+	}))
 }
 
 // service is a host that serves for one test.

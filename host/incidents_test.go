@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -183,8 +185,10 @@ var incidentsOfStoring = map[string]incident{
 	"abandoned leases": {before: scene{settings: "ttl: 30s, lease-wait: 100ms, local: { enabled: false }"}, cause: cause.Bypass, code: "redis-bypassed",
 		during: scene{request: "GET " + keysPath + "leased", everySecond: leaseAKey, once: leaseAKey}, says: []string{"lease-wait = 100ms"}},
 	"large responses": {before: proxyScene.with(scene{maxValue: "8KiB"}), cause: cause.NotCached, code: "not-cached",
-		during: scene{origin: answering(200, strings.Repeat("x", 9<<10), lifetime)}, says: []string{"limits.max-value-bytes = 8KiB"},
+		during: scene{origin: answering(203, strings.Repeat("x", 9<<10), lifetime)}, says: []string{"limits.max-value-bytes = 8KiB"}, // the disk takes only a 200
 		advised: &scene{maxValue: "16KiB"}},
+	"disk that loses its files": {before: proxyScene.with(scene{maxValue: "8KiB", origin: answering(200, strings.Repeat("x", 9<<10), lifetime)}),
+		during: scene{everySecond: emptyTheDisk}, cause: cause.MissingParts, code: "missing-parts", says: []string{"disk.max-bytes"}},
 	"handler without a lifetime": {during: scene{origin: answering(200, "1", "Cache-Control: no-store")}, code: "not-cached", says: []string{"no-store"},
 		before: proxyScene.with(scene{loader: `js: { isolation: trusted, inline: "export default { fetch: () => fetch('{origin}') }" }, ` + allowOrigin})},
 	"analytics cookie": {before: proxyScene, during: scene{request: "GET /item/{key}\nCookie: _ga={n}"}, cause: cause.Credentials, code: "cookies",
@@ -198,6 +202,12 @@ var incidentsOfStoring = map[string]incident{
 		advised: &scene{route: "namespace: shop }, { path: /static/, namespace: shop, credentials: strip"}},
 	"private pages": {before: proxyScene, cause: cause.Personal,
 		during: scene{request: "GET /me\nCookie: session={key}", origin: answering(200, "{cookie}", "Cache-Control: private")}},
+}
+
+func emptyTheDisk(s *stage) {
+	if err := os.RemoveAll(filepath.Join(s.dir, "_bodies")); err != nil {
+		s.Error(err)
+	}
 }
 
 // startSlowly deploys, shortly before the diagnosis, a script whose first loads take a long time.
@@ -312,7 +322,7 @@ func TestEveryCauseHasAnIncident(t *testing.T) {
 
 // reportedCauses lists all causes that a report can have.
 var reportedCauses = []cause.Cause{
-	cause.New, cause.Expired, cause.Invalidated, cause.Evicted, cause.Variant, cause.ImpliedVariant, cause.Unfilled, cause.Reloaded, cause.Stale,
+	cause.New, cause.Expired, cause.Invalidated, cause.Evicted, cause.Variant, cause.ImpliedVariant, cause.MissingParts, cause.Unfilled, cause.Reloaded, cause.Stale,
 	cause.NoStore, cause.Setting, cause.Unstorable, cause.FillFailed, cause.Bypass, cause.NotCached, cause.Credentials, cause.Personal,
 	cause.OriginError, cause.ErrorResponse, cause.LoaderError, cause.Timeout, cause.CircuitOpen,
 	cause.RedisError, cause.Limit, cause.Refused, cause.Invalid, cause.Canceled,

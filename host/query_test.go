@@ -20,9 +20,8 @@ import (
 // TestQueryExample runs the SQL and the TypeScript loader in docs/guides/sql.md.
 func TestQueryExample(t *testing.T) {
 	page := servicetest.ReadFile(t, "../docs/guides/sql.md")
-	block := func(language string) string { // the last one in that language
-		blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1)
-		return blocks[len(blocks)-1][1]
+	block := func(language string) string { // the first one in that language
+		return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(page)[1]
 	}
 	pg := pgtest.Start(t, "log_statement=all")
 	pg.Exec(t, `create table users (id bigint primary key, org_id int, name text);

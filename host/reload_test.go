@@ -102,6 +102,7 @@ func TestReloadOfWhatStays(t *testing.T) {
 	s := serve(t, "  a: "+script("", "export const load = key => `old`"))
 	for field, change := range map[string][2]string{
 		"listen.http.address": {"127.0.0.1:0", decoy.Refusing(t)},
+		"disk":                {"version: 1", "version: 1\ndisk: { max-bytes: 0 }"},
 		"namespaces.a.codec":  {"codec: string", "codec: raw"}, // its copies would be read as what they are not
 	} {
 		s.write("  a: " + script("", "export const load = key => `new`"))

@@ -99,6 +99,8 @@ type Spec struct {
 	H2C  bool               // its origin speaks HTTP/2 without TLS
 	// TokenOrigins are those from which it may get OAuth tokens, besides its origin.
 	TokenOrigins []string
+	// Redirects are those that it follows.
+	Redirects capability.Redirects
 
 	Settings   map[string]string
 	Secrets    map[string]capability.FetchSecret // for its requests
@@ -166,7 +168,7 @@ func Open(ctx context.Context, s Spec) (Loader, error) {
 	guestLog := s.Log.With("namespace", s.Namespace, "guest", true)
 	fetch, err := capability.NewFetcher(capability.FetchConfig{
 		Origins: s.Origins, HandlerOrigin: s.Origin, Networks: s.Networks, Secrets: s.Secrets, UnderPlan: s.LocalName != "",
-		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Log: s.Log.With("namespace", s.Namespace),
+		TLS: s.FetchTLS, Proxy: s.FetchProxy, H2C: s.H2C, Redirects: s.Redirects, Log: s.Log.With("namespace", s.Namespace),
 		MaxRequests: s.Limits.MaxHTTPRequests, MaxBytes: s.Limits.MaxHTTPBytes, Stub: s.Stubs, Tenant: s.Tenant,
 		ForwardHeaders: cmp.Or(s.HTTP, new(httploader.Config)).Headers, TokenOrigins: s.TokenOrigins, GuestLog: guestLog,
 		Namespace: s.Namespace, Reloads: s.Reloads, OtherSecrets: slices.Collect(maps.Keys(s.Unreadable)),

@@ -1,4 +1,4 @@
-# Runs each stage of .ci/run in its own job. docs/contributing.md#continuous-integration describes the stages.
+# Runs each stage of .ci/run in its own job. tests/README.md#continuous-integration describes the stages.
 name: test
 
 on:

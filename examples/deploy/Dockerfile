@@ -16,6 +16,7 @@ FROM gcr.io/distroless/static-debian13:nonroot
 COPY --from=build /cocache-run /usr/local/bin/cocache-run
 COPY --from=build /LICENSE /build/THIRD_PARTY_LICENSES /usr/share/doc/cocache/
 USER 65532:65532
+# The large responses of routes are kept below the home directory. Mount a volume there, or set disk.dir.
 WORKDIR /home/nonroot
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 ENV COCACHE_ADMIN=127.0.0.1:9090

@@ -91,6 +91,14 @@ groups:
           summary: "The memory tier of {{ $labels.instance }} is too small for the values in use"
           description: Its memory budget is used up, and it evicts an entry for every second read. More reads go to Redis. Give the instance more memory, or raise limits.max-local-bytes.
 
+      - alert: CocacheDiskFailing
+        expr: cocache_disk_failing == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write large responses to its disk"
+          description: Each request for a new one goes to the origin. cocache-run status reports the cause. Free some space, or set disk.dir to a writable folder.
+
       # A refused fill is normal: an invalidation has overtaken the load.
       - alert: CocacheReadsDegraded
         expr: sum by (job, instance) (rate(cocache_degraded_reads_total{reason!="fill-refused"}[5m])) > 0

@@ -24,7 +24,7 @@ x-cocache: &cocache
     valkey: { condition: service_healthy }
 
 # The image's home directory belongs to its user, and so does a volume there.
-# The volume keeps deploy.dir and the compiled Wasm modules.
+# The volume keeps deploy.dir, the compiled Wasm modules and the large responses of routes.
 services:
   cocache-1:
     <<: *cocache

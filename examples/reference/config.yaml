@@ -184,7 +184,8 @@ auth:
 
 limits:                                      # size and resource limits
   max-key-bytes: 4KiB                        # maximum size of a key or a set member
-  max-value-bytes: 8MiB                      # maximum size of a value
+  ## maximum size of a value, at most 512MiB; routes cache larger files on disk
+  max-value-bytes: 8MiB
   max-batch-keys: 1000                       # maximum number of keys in a batch
   max-batch-bytes: 64MiB                     # maximum total size of the keys and values in a batch
   ## maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this
@@ -222,6 +223,13 @@ metrics:                                     # Prometheus metrics
   # compile-timeout: 2m
   # compile-memory: 1GiB                     # memory limit for compiling an upload
 
+## this instance's disk, for the responses of routes that are too large or too slow for Redis
+# disk:
+  ## directory for the files (default: _bodies in deploy.dir, or else below $CACHE_DIRECTORY, $STATE_DIRECTORY or ~/.local/state)
+  # dir: /var/cache/cocache
+  ## maximum size of the files, shared fairly between tenants; 0 turns the disk off; default: a quarter of the free space, at most 10GiB, and 0 on tmpfs
+  # max-bytes: 500GiB
+
 ## hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins
 # routes:
   # - host: api.example.com                  # host name, whose first label may be * (default: any host)
@@ -252,7 +260,7 @@ metrics:                                     # Prometheus metrics
   #   purge: 10.0.0.0/8
   ## secret that a PURGE must have in the header X-Purge-Secret; a tenant writes a secret's placeholder; while it is empty, every PURGE is refused; off trusts the addresses alone
   #   purge-secret: "$${PURGE_SECRET:-}"
-  ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)
+  ## what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them; share sends Authorization but caches the response for everybody, for an origin that gives a token to whoever asks (default: pass)
   #   credentials: key
   ## share responses with public or s-maxage between requests with and without credentials; safe only if the origin never marks a protected response that way
   #   share-public: true
@@ -354,6 +362,8 @@ namespaces:                                  # namespaces by name; required unle
         ## headers to add to every request, in place of the client's; a value may contain {{secret:name}}
         # headers:
           # X-Client: cocache
+        ## origins to which redirects of GET and HEAD are followed, written as in allow.http; the final response is cached under the first URL
+        # follow-redirects: ["https://cdn.example.com"]
         ## lifetime of responses that state none; a request header that is not known to be harmless then selects a variant (default: the namespace's own ttl, or else off); or forever or off
         # default-ttl: off
         ## how long requests go straight to the origin after a response that cannot be shared

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/host/config/field"
+	"github.com/cocache/cocache/host/internal/instance/disk"
 )
 
 // proxyCommand serves one route with an http loader, from a configuration that it writes itself.
@@ -31,7 +32,8 @@ type proxyCommand struct {
 	PublicPaths   []string `name:"public-path" placeholder:"PATH" help:"Paths that are the same for everybody, such as /static/ or '/*.css'. Their requests lose their credentials and their responses their cookies, so signed-in users get hits too."`
 	IgnoreCookies []string `name:"ignore-cookie" placeholder:"NAME" help:"Cookies that do not change the response, such as '_ga*'. A request with any other cookie goes to the origin."`
 	SharePublic   bool     `help:"Share responses with public or s-maxage between requests with and without credentials. Safe only if the origin never marks a protected response that way."`
-	MaxSize       string   `placeholder:"SIZE" help:"Cache bodies up to this size, such as 256MiB (default: 8MiB, less the headers)."`
+	Redirects     []string `name:"follow-redirects" placeholder:"ORIGIN" help:"Follow redirects to these origins, such as 'https://*.cdn.example.com', and cache the final response under the first URL."`
+	MaxSize       string   `placeholder:"SIZE" help:"Keep bodies up to this size in memory and Redis, at most 512MiB (default: 8MiB, less the headers). Larger files are cached on disk."`
 	CORS          []string `name:"cors" placeholder:"ORIGIN" help:"Let pages of these origins use the proxy; * allows all."`
 	Redis         string   `placeholder:"ADDRESS" help:"Share the cache with other instances through this Redis, as host:port or a URL."`
 	Admin         string   `placeholder:"ADDRESS" help:"Loopback address for health checks, metrics, the admin page, and commands such as explain, invalidate and tail."`
@@ -70,6 +72,7 @@ func (p proxyCommand) Run(ctx context.Context, io *streams) error {
 		_, err = fmt.Fprint(io.out, text)
 		return err
 	}
+	cfg.Disk.Dir = disk.DefaultDir("", cfg.Namespaces[0].Name) // the same in every working directory
 	return p.serve(ctx, io, func() (*config.Config, error) {
 		slog.Info("caching the origin", "origin", p.Origin, "namespace", cfg.Namespaces[0].Name) // serve has set the default logger
 		return cfg, nil
@@ -90,7 +93,7 @@ func (p proxyCommand) maxValueBytes() (int64, error) {
 	if cfg.Limits.MaxValueBytes < 1<<10 {
 		return 0, misuse("--max-size: %q is less than 1KiB; give it a unit, such as 256MiB", p.MaxSize)
 	}
-	return cfg.Limits.MaxValueBytes + headerBytes, nil
+	return min(cfg.Limits.MaxValueBytes+headerBytes, config.HighestValueLimit), nil
 }
 
 func (p proxyCommand) configuration(maxValueBytes int64) string {
@@ -164,6 +167,7 @@ func (p proxyCommand) configuration(maxValueBytes int64) string {
 	fmt.Fprintf(&b, "namespaces:\n  %s:\n    loader:\n      http:\n", namespace)
 	add("        origin:", p.Origin)
 	add("        default-ttl:", p.TTL)
+	addList("        follow-redirects:", "          ", p.Redirects)
 	add("    loads:\n      timeout:", p.Timeout)
 	if p.Redis == "" { // the embedded store may have evicted a value that still fits into memory
 		b.WriteString("    local:\n      max-age: 1h # suits the embedded store; remove it when you add Redis\n")
@@ -176,7 +180,7 @@ var proxyFlags = []struct{ field, flag string }{
 	{".trusted-proxies", "--trusted-proxies"}, {".trust-unix-socket", "--trust-unix-socket"},
 	{"listen.proxy", "--listen"}, {"listen.admin", "--admin"}, {"redis", "--redis"}, {".cors", "--cors"},
 	{"limits", "--max-size"}, {".cookies", "--ignore-cookie"},
-	{".harmless-headers", "--harmless-header"}, {".path", "--public-path"},
+	{".harmless-headers", "--harmless-header"}, {".path", "--public-path"}, {".follow-redirects", "--follow-redirects"},
 	{".credential-headers", "--credential-header"}, {".ttl.override", "--override-ttl"}, {"routes", "--host"}, {".default-ttl", "--ttl"}, {".timeout", "--timeout"}, {"namespaces", "ORIGIN"},
 }
 

@@ -46,6 +46,7 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		rows = append(rows, "warning: Wasm modules are interpreted, which is many times slower: "+status.WasmInterpreted)
 	}
 	rows = append(rows, memory.rows(status)...)
+	rows = append(rows, diskRows(status.Disk)...)
 	if status.Region != nil {
 		rows = append(rows, regionRows(status.Region)...)
 	}
@@ -65,6 +66,24 @@ func (s statusCommand) Run(ctx context.Context, io *streams, api *apiClient) err
 		rows = append(rows, fmt.Sprintf("%s/%s\t%s\t%s\t%s%s", i.Host, i.ID, i.Version, i.Started.Format(time.RFC3339), i.ConfigDigest, note))
 	}
 	return writeTable(io.out, rows)
+}
+
+// diskRows returns nothing for a disk that has no files and has refused none.
+func diskRows(d *health.Disk) []string {
+	if d == nil || d.Bytes == 0 && d.FailedWrites == 0 {
+		return nil
+	}
+	row := "disk of this instance: " + usedOf(d.Bytes, d.MaxBytes)
+	if d.Dir != "" {
+		row += " in " + escapeControls(d.Dir)
+	}
+	if d.FailedWrites > 0 {
+		row += fmt.Sprintf(", %d failed %s (last: %s)", d.FailedWrites, word(d.FailedWrites == 1, "write", "writes"), escapeControls(d.LastError))
+	}
+	if d.Failing {
+		return []string{row, "warning: new large responses are not cached; free some space, or set disk.dir to a writable folder"}
+	}
+	return []string{row}
 }
 
 // maxRouteRows is how many namespaces status prints without --json.

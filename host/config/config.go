@@ -44,6 +44,7 @@ type Config struct {
 	Readiness  Readiness
 	Metrics    Metrics
 	Deploy     Deploy
+	Disk       Disk
 	Tenants    plan.Settings
 	Region     Region
 	Watch      bool          // read the files again when they change

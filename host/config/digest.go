@@ -12,7 +12,7 @@ import (
 )
 
 // perInstance are the paths of the fields that may differ within a healthy fleet.
-var perInstance = []string{"include", "watch", "listen", "redis", "deploy.dir"}
+var perInstance = []string{"include", "watch", "listen", "redis", "deploy.dir", "disk"}
 
 // Digest identifies what the files, their variables and the loaders' code say, apart from the
 // fields that belong to one instance, such as listen. It does not depend on comments, formatting,

@@ -22,6 +22,7 @@ func defaults() *Config {
 		Limits:   Limits{Limits: policy.Default().Limits, MaxInflightBytes: 256 << 20, MaxScansPerMinute: 10},
 		Shutdown: Shutdown{Timeout: 30 * time.Second},
 		Deploy:   defaultDeploy(),
+		Disk:     defaultDisk,
 		Metrics:  Metrics{MaxNamespaces: 200},
 	}
 }
@@ -69,6 +70,7 @@ func (c *Config) value(r *reader) field.Value {
 			{Name: "max-namespaces", Doc: "how many of the busiest namespaces get their own series; the rest are aggregated", Value: field.Count(&c.Metrics.MaxNamespaces, 1)},
 		})},
 		{Name: "deploy", Doc: "deployments to namespaces with loader.deployable", Value: c.Deploy.value()},
+		{Name: "disk", Restart: true, Doc: "this instance's disk, for the responses of routes that are too large or too slow for Redis", Value: c.Disk.value()},
 		{Name: "routes", Doc: "hosts and paths that listen.proxy serves from namespaces; the most specific host and path wins", Value: routesValue(&c.Routes)},
 		{Name: "tenants", Doc: "tenants that are managed through the admin API; requires deploy.key, and turns authentication on", Value: c.tenantsValue()},
 		{Name: "defaults", Doc: "defaults for caches; stores inherit only rate-limit, storage and local, joins only rate-limit, cache-control and cpu",
@@ -108,7 +110,7 @@ func (a *Auth) value(r *reader) field.Value {
 func (l *Limits) fields() field.Section {
 	return field.Section{
 		{Name: "max-key-bytes", Restart: true, Doc: "maximum size of a key or a set member", Value: field.Bytes(&l.MaxKeyBytes)},
-		{Name: "max-value-bytes", Doc: "maximum size of a value", Value: field.Bytes(&l.MaxValueBytes)},
+		{Name: "max-value-bytes", Doc: "maximum size of a value, at most 512MiB; routes cache larger files on disk", Value: field.Bytes(&l.MaxValueBytes)},
 		{Name: "max-batch-keys", Doc: "maximum number of keys in a batch", Value: field.Count(&l.MaxBatchKeys, 1)},
 		{Name: "max-batch-bytes", Doc: "maximum total size of the keys and values in a batch", Value: field.Bytes(&l.MaxBatchBytes)},
 		{Name: "max-inflight-bytes", Doc: "maximum total size of in-flight request bodies per tenant, or per namespace of this file; memory use is about four times this", Value: field.Bytes(&l.MaxInflightBytes)},
@@ -119,6 +121,17 @@ func (l *Limits) fields() field.Section {
 		{Name: "max-buffer-bytes", Doc: "memory for large answers and for the responses that routes are storing; beyond it, they wait or are streamed from the origin; default: a sixteenth of the memory limit",
 			Example: "256MiB", Value: field.Unless(&l.MaxBufferBytes, field.Memory(&l.MaxBufferBytes))},
 		{Name: "max-scans-per-minute", Doc: "how often each tenant may start a scan of Redis, as invalidate-all and verify do, across all instances", Value: field.Count(&l.MaxScansPerMinute, 1)},
+	}
+}
+
+// HighestValueLimit is the highest limits.max-value-bytes. It is the default of Redis's proto-max-bulk-len.
+const HighestValueLimit = 512 << 20
+
+// checkValueLimit refuses a limit that admits values which Redis cannot store. n is that field.
+func (r *reader) checkValueLimit(n *document.Node, l *Limits) {
+	if l.MaxValueBytes > HighestValueLimit && !r.Failed(n) {
+		r.Fail(n, "must be at most %s, which is the most that Redis stores in one value (proto-max-bulk-len); "+
+			"routes cache larger files on disk, whatever this limit is", units.SizeText(HighestValueLimit))
 	}
 }
 

@@ -62,6 +62,7 @@ func TestFull(t *testing.T) {
 	c := load1(t, "testdata/good/full.yaml")
 	c.Files, c.Warnings = nil, nil // TestService, TestWarned
 	equal(t, c, &Config{
+		Disk:   defaultDisk,
 		Listen: Listen{HTTP: Listener{Address: "unix:/run/cocache/http.sock"}},
 		Redis: Redis{
 			Mode: Cluster, Addresses: []string{"10.0.0.1:6379", "redis.internal:6379"},

@@ -37,6 +37,7 @@ func (r *reader) httpLoader(n *document.Node, l *Loader) {
 		r.Fail(n.Get("http", "h2c"), "applies only to an http:// origin; with https, HTTP/2 is used if the origin offers it")
 	}
 	l.OriginGranted = true
+	l.HTTP.RedirectsGranted = !strings.Contains(strings.Join(l.HTTP.FollowRedirects, " "), "*")
 }
 
 // settleHTTP sets the defaults of a namespace with an http loader, before those of the policy.

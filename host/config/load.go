@@ -118,6 +118,7 @@ func (r *reader) all(root *document.Node, c *Config) {
 	if root.Kind != document.Mapping {
 		return
 	}
+	r.checkValueLimit(root.Get("limits", "max-value-bytes"), &c.Limits)
 	r.leaveRoom(root.Get("limits", "max-inflight-bytes"), &c.Limits)
 	r.databases = c.Databases
 	r.include(others)

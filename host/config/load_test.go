@@ -24,6 +24,7 @@ func TestMinimal(t *testing.T) {
 	usual := policy.Default()
 	usual.Local.MaxEntries, usual.Local.MaxBytes = 0, 0 // only the budget applies
 	equal(t, c, &Config{
+		Disk:   defaultDisk,
 		Listen: Listen{HTTP: Listener{Address: "127.0.0.1:8080"}},
 		Redis: Redis{
 			Mode: Embedded, KeyPrefix: "cocache:", CommandTimeout: time.Second, Heartbeat: 5 * time.Second, Broadcast: PubSub, EvictionPolicy: Refuse, AfterFailover: "auto",

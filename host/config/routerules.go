@@ -48,9 +48,10 @@ func httpRouteFields(o *httploader.Options) field.Section {
 			Value: ruleList(&o.Purge, field.Networks(&o.Purge))},
 		{Name: "purge-secret", Doc: "secret that a PURGE must have in the header X-Purge-Secret; a tenant writes a secret's placeholder; " +
 			"while it is empty, every PURGE is refused; off trusts the addresses alone", Example: "${PURGE_SECRET:-}", Needs: "purge", Value: purgeSecretValue(o)},
-		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them (default: pass)",
+		{Name: "credentials", Doc: "what the http loader does with Authorization, Cookie, API keys and the like: pass them to the origin, strip them, or key the cache by them; " +
+			"share sends Authorization but caches the response for everybody, for an origin that gives a token to whoever asks (default: pass)",
 			Example: "key", Value: field.Unless(&o.Credentials, field.OneOf(&o.Credentials,
-				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials)))},
+				string(httploader.PassCredentials), string(httploader.StripCredentials), string(httploader.KeyCredentials), string(httploader.ShareCredentials)))},
 		{Name: "share-public", Doc: "share responses with public or s-maxage between requests with and without credentials; " +
 			"safe only if the origin never marks a protected response that way", Example: "true",
 			Value: field.Unless(&o.SharePublic, field.Switch(&o.SharePublic))},

@@ -226,6 +226,7 @@ func finishTenantNamespace(s plan.Screen, n *document.Node, ns *Namespace) {
 	}
 	if code.HTTP != nil {
 		code.OriginGranted = s.NamesOrigin(code.HTTP.Origin) && !slices.ContainsFunc(code.AllowHTTP, func(origin string) bool { return !s.NamesOrigin(origin) })
+		code.HTTP.RedirectsGranted = !slices.ContainsFunc(code.HTTP.FollowRedirects, func(origin string) bool { return !s.NamesOrigin(origin) })
 	}
 	if len(code.AllowHTTP) > 0 || code.HTTP != nil {
 		code.AllowNetworks = append(code.AllowNetworks, s.Networks...)

@@ -107,6 +107,28 @@ func TestOnlyAnOriginThatThePlanNamesMayBePrivate(t *testing.T) {
 	}
 }
 
+func TestPlanGrantsRedirects(t *testing.T) {
+	t.Parallel()
+	read := func(listed string) (*Loader, error) {
+		own, err := readUnder(t, `{ allow: { http: ["http://named.invalid", "http://*.apps.invalid"] } }`,
+			`namespaces: {a: {loader: {http: {origin: "http://named.invalid", follow-redirects: [`+listed+`]}}}}`, true)
+		if err != nil {
+			return nil, err
+		}
+		return own.Namespaces[0].Loader, nil
+	}
+	for _, listed := range []string{`"http://other.invalid"`, `"http://named.invalid", "https://named.invalid"`, `"http://*.invalid"`} {
+		if _, err := read(listed); err == nil || !strings.Contains(err.Error(), plan.NotGranted) {
+			t.Errorf("%s: got %v", listed, err)
+		}
+	}
+	for listed, mayBePrivate := range map[string]bool{`"http://named.invalid"`: true, `"http://named.invalid", "http://b.apps.invalid"`: false} {
+		if l, err := read(listed); err != nil || l.HTTP.RedirectsGranted != mayBePrivate {
+			t.Errorf("%s: got %+v, %v", listed, l, err)
+		}
+	}
+}
+
 func TestGrantOfPublicOriginsOpensNoPrivateNetwork(t *testing.T) {
 	t.Parallel()
 	own, err := readUnder(t, `{ allow: { http: ["HTTPS://*:443", "https://named.invalid"], networks: [] } }`,

@@ -48,6 +48,8 @@ type Status struct {
 	Tenant string `json:"tenant,omitempty"`
 	// WasmInterpreted says why this instance interprets Wasm modules. It is empty if it compiles them.
 	WasmInterpreted string `json:"wasmInterpreted,omitempty"`
+	// Disk is nil for a token that neither sees all namespaces nor belongs to a tenant.
+	Disk *Disk `json:"disk,omitempty"`
 	// Replication is nil unless a database has a replication section.
 	Replication *Replication `json:"replication,omitempty"`
 	// Region is nil without a region section.
@@ -58,6 +60,18 @@ type Status struct {
 	Conflicts []string `json:"conflicts,omitzero"`
 	// Vanished names the instances that may have ended with queued invalidations, and the remedy. It is empty if there are none.
 	Vanished string `json:"vanished,omitempty"`
+}
+
+// Disk describes this instance's files of large responses. A tenant gets only its own Bytes.
+type Disk struct {
+	Bytes    int64  `json:"bytes"`
+	Dir      string `json:"dir,omitempty"`
+	MaxBytes int64  `json:"maxBytes,omitempty"` // 0 if the disk is off
+	// Failing reports that writes are suspended because of LastError.
+	Failing      bool             `json:"failing,omitempty"`
+	FailedWrites uint64           `json:"failedWrites,omitempty"`
+	LastError    string           `json:"lastError,omitempty"`
+	Tenants      map[string]int64 `json:"tenants,omitempty"` // the bytes of the 100 largest
 }
 
 // Redis is whether it runs scripts.

@@ -3,8 +3,11 @@ package buffers
 import (
 	"context"
 	"io"
+	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/internal/net/sendfile"
 )
 
 // A client has stalled if writes have waited for MaxStall, and it has taken less than progress bytes meanwhile.
@@ -74,6 +77,15 @@ func (c *Client) Write(w io.Writer, p []byte) (written int, err error) {
 			return written, err
 		}
 	}
+}
+
+// SendFile is [sendfile.To], and records the client's progress.
+func (c *Client) SendFile(w io.Writer, file *os.File, n int64) (int64, error) {
+	c.writing.Store(true)
+	defer c.writing.Store(false)
+	sent, err := sendfile.To(w, file, min(n, piece))
+	c.written.Add(sent)
+	return sent, err
 }
 
 // watch follows the client of an answer that has room.

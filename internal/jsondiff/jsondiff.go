@@ -70,7 +70,8 @@ func (w *walker) walk(before, after any) bool {
 	case []any:
 		if after, ok := after.([]any); ok {
 			for i := range max(len(before), len(after)) {
-				if !w.descend(strconv.Itoa(i), element(before, i), element(after, i)) {
+				a, b := element(before, i), element(after, i)
+				if !isSameText(a, b, maxSkipped) && !w.descend(strconv.Itoa(i), a, b) { // most elements need no path
 					return false
 				}
 			}

@@ -41,8 +41,14 @@ func Index(text string) Text {
 
 // next returns the position of the first value, name or closing bracket from i on.
 func (d *document) next(i int) int {
-	return len(d.text) - len(strings.TrimLeft(d.text[i:], " \t\r\n,:"))
+	for isSeparator(d.text[i]) {
+		i++
+	}
+	return i
 }
+
+// isSeparator reports whether a byte outside of a string is white space, a comma or a colon.
+func isSeparator(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
 
 // end returns the position after the value that starts at i.
 func (d *document) end(i int) int {
@@ -57,10 +63,10 @@ func (d *document) end(i int) int {
 		}
 		return i + 1
 	}
-	if length := strings.IndexAny(d.text[i:], " \t\r\n,]}"); length >= 0 {
-		return i + length
+	for i < len(d.text) && !isSeparator(d.text[i]) && d.text[i] != ']' && d.text[i] != '}' {
+		i++
 	}
-	return len(d.text)
+	return i
 }
 
 func (t Text) raw() string { return t.text[t.start:t.end(t.start)] }
@@ -78,8 +84,8 @@ type textMember struct {
 	value Text
 }
 
-// members returns those of an object in their order, which may repeat a name.
-func (t Text) members() (members []textMember) {
+// appendMembers appends those of an object in their order, which may repeat a name.
+func (t Text) appendMembers(members []textMember) []textMember {
 	for i := t.next(t.start + 1); t.text[i] != '}'; i = t.next(t.end(i)) {
 		name := t.text[i:t.end(i)]
 		i = t.next(i + len(name))
@@ -98,7 +104,7 @@ func Open(value any) any {
 	switch raw := t.raw(); raw[0] {
 	case '{':
 		object := map[string]any{}
-		for _, member := range t.members() {
+		for _, member := range t.appendMembers(nil) {
 			object[member.name] = member.value
 		}
 		return object
@@ -136,13 +142,15 @@ func unquote(quoted string) string {
 }
 
 // Digest is the same for two Texts if Compare finds no difference between them.
-func (t Text) Digest() [sha256.Size]byte { return sha256.Sum256(t.appendCanonical(nil)) }
+func (t Text) Digest() [sha256.Size]byte {
+	return sha256.Sum256(t.appendCanonical(make([]byte, 0, len(t.raw()))))
+}
 
 // appendCanonical appends a form that no other value has.
 func (t Text) appendCanonical(out []byte) []byte {
 	switch raw := t.raw(); raw[0] {
 	case '{':
-		members := t.members()
+		members := t.appendMembers(make([]textMember, 0, 4)) // on the stack
 		slices.SortStableFunc(members, func(a, b textMember) int { return strings.Compare(a.name, b.name) })
 		out = append(out, '{')
 		for i, member := range members {

@@ -9,7 +9,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 )
 
-// FetchCounts are a Fetcher's requests since it was made, redirects not counted.
+// FetchCounts are a Fetcher's requests since it was made. Only Forward counts each redirect as one.
 type FetchCounts struct {
 	OK     uint64 // there was a response; for Forward, one with a status below 500 that did not break off
 	Denied uint64 // the configuration does not allow it
@@ -62,7 +62,7 @@ func (f *Fetcher) Counts() FetchCounts {
 	if f == nil {
 		return FetchCounts{}
 	}
-	c := &f.counts
-	return FetchCounts{OK: c.ok.Load(), Denied: c.denied.Load(), Failed: c.failed.Load(),
+	c, redirected := &f.counts, f.redirectClient.Counts()
+	return FetchCounts{OK: c.ok.Load() + redirected.OK, Denied: c.denied.Load() + redirected.Denied, Failed: c.failed.Load() + redirected.Failed,
 		OverRequests: c.overRequests.Load(), OverBytes: c.overBytes.Load()}
 }

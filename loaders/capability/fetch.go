@@ -61,6 +61,8 @@ type FetchConfig struct {
 	TokenOrigins []string
 	// ForwardHeaders replace those of a request to Forward. Their secrets are masked in its response.
 	ForwardHeaders map[string]string
+	// Redirects are those that Forward follows.
+	Redirects Redirects
 	// TLS adds a private certificate authority or a client certificate.
 	TLS FetchTLS
 	// Proxy is the egress proxy. Proxy environment variables are ignored.
@@ -144,6 +146,7 @@ type Fetcher struct {
 
 	forwardTemplates http.Header // see FetchConfig.ForwardHeaders
 	forwarded        atomic.Pointer[forwardedHeaders]
+	redirectClient   *Fetcher // nil without FetchConfig.Redirects
 
 	handlerOrigin string
 	lastOwn       atomic.Pointer[parsedOrigin] // see ownHostOf
@@ -203,6 +206,9 @@ func NewFetcher(c FetchConfig) (*Fetcher, error) {
 	if err := f.openTokenSources(c); err != nil {
 		return nil, err
 	}
+	if err := f.openRedirectClient(c); err != nil {
+		return nil, err
+	}
 	f.secretNames = slices.Compact(slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(f.secrets)), f.tlsSecrets, c.OtherSecrets))))
 	if c.SharesState {
 		f.sharedSentNames = new(sync.Map)
@@ -237,7 +243,7 @@ func (f *Fetcher) Close() error {
 		}
 	}
 	f.pool.close()
-	return f.tokenClient.Close()
+	return errors.Join(f.tokenClient.Close(), f.redirectClient.Close())
 }
 
 // Begin is the budget of one load.

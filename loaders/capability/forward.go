@@ -15,20 +15,27 @@ import (
 )
 
 // Forward sends req to the Fetcher's only origin, for a reverse proxy. target is the path and query,
-// and replaces req.URL. The address rules, TLS settings and egress proxy apply as in Do. Redirects
-// are not followed, the body is not read, and secrets are substituted only in FetchConfig.ForwardHeaders.
+// and replaces req.URL. The address rules, TLS settings and egress proxy apply as in Do. The body
+// is not read, and secrets are substituted only in FetchConfig.ForwardHeaders. Redirects are followed only to
+// FetchConfig.Redirects. As with http.Client, the response's Request.Response is then the last of them.
 func (f *Fetcher) Forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
-	if len(f.origins) == 1 && (len(f.forwardTemplates) > 0 || issuedTokens.hasValid(f.tokenOwner)) {
-		return f.forwardWithHeaders(ctx, req, target)
-	}
-	return f.forward(ctx, req, target)
-}
-
-func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
 	if len(f.origins) != 1 || !strings.HasPrefix(target, "/") {
 		return nil, errors.New("forward request: it needs exactly one origin and an absolute path")
 	}
-	o := f.origins[0]
+	if f.followsRedirects(req) {
+		return f.forwardThroughRedirects(ctx, req, target)
+	}
+	return f.forwardToOrigin(ctx, req, target)
+}
+
+func (f *Fetcher) forwardToOrigin(ctx context.Context, req *http.Request, target string) (*http.Response, error) {
+	if len(f.forwardTemplates) > 0 || issuedTokens.hasValid(f.tokenOwner) {
+		return f.forwardWithHeaders(ctx, req, target)
+	}
+	return f.forward(ctx, req, f.origins[0], target)
+}
+
+func (f *Fetcher) forward(ctx context.Context, req *http.Request, o origin, target string) (*http.Response, error) {
 	proxied := f.pool.proxy.handles(o)
 	if proxied && f.pool.h2c {
 		return nil, http1.NotSent(errors.New("forward request: loader.http.h2c does not work through an egress proxy"))
@@ -64,6 +71,9 @@ func (f *Fetcher) forward(ctx context.Context, req *http.Request, target string)
 		sent.End(ctx, 0, err)
 		ended(0, err)
 		return nil, err
+	}
+	if req.Response != nil && (resp.Request == nil || resp.Request.Response == nil) { // a stub may not set it
+		resp.Request = req
 	}
 	switch {
 	case resp.StatusCode >= http.StatusInternalServerError:

@@ -66,7 +66,7 @@ func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, tar
 		if err != nil {
 			return nil, http1.NotSent(err)
 		}
-		resp, err := f.forwardWith(ctx, own, req, target)
+		resp, err := f.forwardWith(ctx, own, req, f.origins[0], target)
 		if err != nil {
 			return nil, err
 		}
@@ -81,13 +81,13 @@ func (f *Fetcher) forwardWithHeaders(ctx context.Context, req *http.Request, tar
 	}
 }
 
-func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *http.Request, target string) (*http.Response, error) {
+func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *http.Request, o origin, target string) (*http.Response, error) {
 	header := make(http.Header, len(req.Header)+len(own.header)+1)
 	maps.Copy(header, req.Header)
 	maps.Copy(header, own.header)
 	req.Header = header
 	if own.echoes.mask() == nil {
-		return f.forward(ctx, req, target)
+		return f.forward(ctx, req, o, target)
 	}
 	if method := strings.ToUpper(req.Method); method == http.MethodTrace || method == "TRACK" { // their purpose is an echo
 		return &http.Response{StatusCode: http.StatusNotImplemented, Header: http.Header{}, Body: http.NoBody}, nil
@@ -101,7 +101,7 @@ func (f *Fetcher) forwardWith(ctx context.Context, own *forwardedHeaders, req *h
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(_ int, h textproto.MIMEHeader) error {
 		return own.echoes.checkHeader(h, refuseUnmasked)
 	}})
-	resp, err := f.forward(ctx, req, target)
+	resp, err := f.forward(ctx, req, o, target)
 	if err != nil {
 		return nil, own.echoes.maskError(err)
 	}

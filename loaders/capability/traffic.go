@@ -67,5 +67,6 @@ func (f *Fetcher) Traffic() (sent, received uint64) {
 		return 0, 0
 	}
 	sent, received = f.tokenClient.Traffic()
-	return sent + f.pool.traffic.sent.Load(), received + f.pool.traffic.received.Load()
+	redirectedSent, redirectedReceived := f.redirectClient.Traffic()
+	return sent + redirectedSent + f.pool.traffic.sent.Load(), received + redirectedReceived + f.pool.traffic.received.Load()
 }

@@ -135,7 +135,8 @@ func (b *buffering) fetch(reader context.Context, r *Request, resp *Response) (v
 	}
 	for ; err == nil; size = min(2*size, limit) {
 		if max(size, int64(len(value))) > limit {
-			return nil, b.unreadable(ctx, fmt.Errorf("%w: it has more than %d bytes with its headers", httpvalue.ErrTooLarge, limit))
+			return nil, b.unreadable(ctx, fmt.Errorf("%w: it has more than %d bytes with its headers; request it through a route, which caches large files on disk",
+				httpvalue.ErrTooLarge, limit))
 		}
 		timer.Stop()
 		if err = b.grow(ctx, size); err != nil {

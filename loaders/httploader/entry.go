@@ -1,6 +1,7 @@
 package httploader
 
 import (
+	"context"
 	"io"
 	"iter"
 	"maps"
@@ -30,7 +31,7 @@ const (
 	flagsOfAudience = httpvalue.FlagPublic | httpvalue.FlagAnonymous | flagImmutable
 )
 
-// Entry is a cached response or a pass marker.
+// Entry is a cached response, the descriptor of one, or a marker.
 type Entry struct{ httpvalue.Response }
 
 // EntryOf parses a cached value. It reports false for one that is not a response, such as a value
@@ -82,7 +83,7 @@ func (l *Loader) GracePeriods(value, contentType string) policy.GracePeriods {
 // staleWindowsOf returns the windows of an entry, counted from its expiry in the cache.
 func (l *Loader) staleWindowsOf(e Entry) staleWindows {
 	switch {
-	case e.Kind != httpvalue.Complete || e.Flags&httpvalue.FlagValidate != 0:
+	case !e.Kind.IsResponse() || e.Flags&httpvalue.FlagValidate != 0:
 		return staleWindows{}
 	case e.Flags&flagStaleWindows != 0:
 		return l.staleWindows(responseDirectives(e.Header()), e.InitialAge-e.Lifetime)
@@ -102,6 +103,14 @@ func addValidators(h http.Header, e Entry) bool {
 		h["If-Modified-Since"] = []string{modified}
 	}
 	return e.Flags&flagValidator != 0
+}
+
+// withoutValidators returns a copy of a request that cannot get a 304.
+func withoutValidators(ctx context.Context, req *http.Request) *http.Request {
+	req = req.Clone(ctx)
+	delete(req.Header, "If-None-Match")
+	delete(req.Header, "If-Modified-Since")
+	return req
 }
 
 // Updates yields the headers of a 304 response that replace the stored ones (RFC 9111, section
@@ -124,6 +133,11 @@ func (r *Response) restore(e Entry) {
 	delete(header, "Date")
 	delete(header, selectorHeader)
 	delete(header, nonceHeader)
+	delete(header, targetHeader)
+	if e.Kind == httpvalue.OnDisk {
+		delete(header, reasonHeader)
+		delete(header, httpvalue.BodyField)
+	}
 	stored := header["Vary"]
 	maps.Insert(header, r.Updates())
 	for name := range httpfield.Members(stored) { // the body still depends on these
@@ -133,6 +147,12 @@ func (r *Response) restore(e Entry) {
 	}
 	r.StatusCode, r.Header, r.ContentLength = e.Status, header, int64(len(e.Body))
 	r.Body = readCloser{strings.NewReader(e.Body), r.Body}
+	if e.Kind == httpvalue.OnDisk { // the body stays there, so no client may get r; see load.deliver
+		r.ContentLength = e.DiskBody().Length
+		if modified := e.Get("Last-Modified"); modified != "" && !hasStrongETag(e.Get("Etag")) {
+			header["Last-Modified"] = []string{modified} // it identifies the stored parts, and an older file gets a 304 too (I51)
+		}
+	}
 	r.confirmed = &e
 }
 

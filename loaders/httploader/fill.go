@@ -84,7 +84,8 @@ func NewFill(ctx context.Context, r *Request, key string) (*Fill, context.Contex
 
 // Validation makes a request conditional on an entry that needs the origin's confirmation.
 type Validation struct {
-	ETag string
+	// Head is that entry, whose body may be missing.
+	Head Entry
 	// Entry returns that entry with its body. It is called only if the origin gives it a lifetime.
 	Entry func() Entry
 }

@@ -47,7 +47,7 @@ func (l *Loader) freshnessOf(resp *Response, d directives) freshness {
 			f.lifetime = clampSeconds(at.Sub(date))
 		}
 	}
-	return f
+	return resp.redirects.limit(f)
 }
 
 // assumedLifetime is the configured default, or else a tenth of the time since the last modification.

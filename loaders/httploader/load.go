@@ -5,19 +5,17 @@ package httploader
 //  1. choose the request
 //  2. send it
 //  3. decide from the headers whether the response can be stored
-//  4. copy the body, while the load's clients follow
+//  4. copy the body, while the load's clients follow, or leave a large or slow one to a download
 
 import (
 	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -52,6 +50,12 @@ type load struct {
 	leftOut bool
 	// wholeRange is the Content-Range of a 206 that had the whole body, and is now treated as a 200.
 	wholeRange []string
+	// ignoresRanges reports that the origin has answered the client's range with a 200.
+	ignoresRanges bool
+	// asksForGzip reports that the origin gets that in place of identity. See prefersGzip.
+	asksForGzip bool
+	// isInBackground reports that the client has its response, and that the load continues for the cache.
+	isInBackground bool
 }
 
 // uncached is the loader.Control of a load whose result is not stored, and for which no other reader waits.
@@ -77,7 +81,7 @@ func (l *Loader) Load(ctx context.Context, req loader.Request) (loader.Result, e
 		d.control.DependOn(ctx, fill.variantOf)
 	}
 	var previous *Entry
-	if e, ok := EntryOf(req.Previous, req.PreviousContentType); ok && e.Kind == httpvalue.Complete && fill.request.fits(e, e.selector()) {
+	if e, ok := EntryOf(req.Previous, req.PreviousContentType); ok && d.canRevalidate(e) && fill.request.fits(e, e.selector()) {
 		previous = new(e)
 	}
 	result, err := d.run(ctx, previous)
@@ -105,15 +109,25 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 		target = r.asked
 		maps.Copy(out.Header, r.PassedHeader())
 	} else if !d.asSent {
-		makeWhole(out)
+		d.asksForGzip = previous != nil && previous.isGzipVariant()
+		d.makeWhole(out)
 	}
 	if fill.validation != nil {
-		out.Header["If-None-Match"] = []string{fill.validation.ETag}
+		out.Header["If-None-Match"] = []string{fill.validation.Head.Get("Etag")}
 	}
 	// A 304 must not prolong an entry whose selector is incomplete (see trustsEarlier).
 	conditional := previous != nil && previous.Flags&flagIdentified != 0 && !d.asSent && addValidators(out.Header, *previous)
 
 	resp, err := r.Send(fill.informing(ctx), out, target)
+	if err == nil && resp.StatusCode == http.StatusNotModified {
+		isOfAnotherFile := conditional && !resp.hasTargetOf(*previous) || fill.validation != nil && !resp.hasTargetOf(fill.validation.Head)
+		if isOfAnotherFile { // the URL now leads to a file with the same ETag, or to an older one
+			resp.Close()
+			out = withoutValidators(ctx, out)
+			conditional = false
+			resp, err = r.Send(ctx, out, target)
+		}
+	}
 	if err == nil && http1.IsBuffered(resp.Body) { // net/http could still be using the request
 		defer recycle(out)
 	}
@@ -130,63 +144,24 @@ func (d *load) run(ctx context.Context, previous *Entry) (loader.Result, error) 
 		resp.StatusCode = http.StatusOK
 	case passes, d.asSent && fill.IsPartial() && (out.Method == http.MethodHead || resp.StatusCode != http.StatusOK || resp.Header["Content-Range"] != nil):
 		return d.complete(ctx, resp)
+	default:
+		d.ignoresRanges = d.asSent && fill.request.header["Range"] != nil
 	}
 	return d.store(ctx, resp)
 }
 
-// statesLifetime reports whether a 304 says that the response which it confirms may be stored.
-func (d *load) statesLifetime(resp *Response) bool {
-	plan := d.plan(resp.asWhole())
-	return plan.reason == Cacheable && plan.stated
-}
-
-// isWholeRange reports whether r is a 206 with all of a 200. After If-Range, it may lack some headers.
-func (r *Response) isWholeRange(request *http.Request) bool {
-	return r.StatusCode == http.StatusPartialContent && request.Method == http.MethodGet && request.Header["If-Range"] == nil &&
-		r.Header.Get("Content-Range") == fmt.Sprintf("bytes 0-%d/%d", r.ContentLength-1, r.ContentLength)
-}
-
-// asReceived undoes the treatment of a 206 as a 200, for the client that asked for the range.
-func (d *load) asReceived(resp *Response) *Response {
-	if d.wholeRange != nil {
-		resp.StatusCode = http.StatusPartialContent
-		resp.Header["Content-Range"] = d.wholeRange
+// makeWhole is the function of that name, with the coding that the load has chosen.
+func (d *load) makeWhole(out *http.Request) *http.Request {
+	makeWhole(out)
+	if d.asksForGzip {
+		out.Header["Accept-Encoding"] = []string{"gzip"}
 	}
-	return resp
+	return out
 }
 
-// complete handles a response that depends on the request's method, conditions or range, or on what
-// the key leaves out. The client gets it. If it shows that the whole response for the key can be
-// stored, a second request fetches that, for which the client does not wait.
-func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, error) {
-	plan, status := d.plan(resp.asWhole()), resp.StatusCode
-	mayOmitLifetime := status == http.StatusNotModified || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
-	switch {
-	case plan.reason == ReasonNoLifetime && mayOmitLifetime:
-		return d.pass(resp, ReasonPartial, 0)
-	case plan.reason != Cacheable:
-		return d.pass(resp, plan.reason, plan.ttl)
-	case plan.meta.Flags&httpvalue.FlagValidate != 0:
-		return d.pass(resp, ReasonNoCache, 0)
-	case d.leftOut && !plan.suitsAnyRequest():
-		return d.pass(resp, ReasonOwnRequest, 0)
-	case d.request.audience != anonymous && d.fill.IsPartial():
-		return d.pass(resp, ReasonPartial, 0)
-	case d.fill.isAlone && (mayOmitLifetime && !plan.stated || !d.mayRequestWhole()):
-		return d.pass(resp, ReasonPartial, 0)
-	case d.request.audience == unkeyed:
-		resp.Reason = ReasonCredentials
-	case d.fill.IsPartial():
-		resp.Reason = ReasonPartial
-	default:
-		resp.Reason = ReasonOwnRequest
-	}
-	resp.unlink()
-	d.control.ContinueInBackground()
-	d.fill.deliver(resp)
-	d.fill.endRead(ErrAnswered)
-	d.asSent, d.answers = false, false
-	whole, err := d.request.Send(ctx, makeWhole(d.fill.ownRequest()), d.request.target)
+// storeWhole sends a second request, for the whole response, and returns its entry.
+func (d *load) storeWhole(ctx context.Context) (loader.Result, error) {
+	whole, err := d.request.Send(ctx, d.makeWhole(d.fill.ownRequest()), d.request.target)
 	if err != nil || httpvalue.IsFailure(whole.StatusCode) { // which says nothing about the whole response
 		d.wholeRequests.Delete(xxhash.Sum64String(d.fill.key))
 	}
@@ -196,26 +171,10 @@ func (d *load) complete(ctx context.Context, resp *Response) (loader.Result, err
 	return d.store(ctx, whole)
 }
 
-// mayRequestWhole allows the passes of a key one second request per marker. The whole response may be
-// uncacheable although theirs never show that, and the origin's load would then double.
-func (d *load) mayRequestWhole() bool {
-	key, requests := xxhash.Sum64String(d.fill.key), &d.wholeRequests
-	if _, isRecent := requests.LoadOrStore(key, nil); isRecent {
-		return false
-	}
-	time.AfterFunc(d.config.PassTTL, func() { requests.Delete(key) })
-	return true
-}
-
-// asWhole returns what a partial response tells about the whole one. The result has no body.
-func (r *Response) asWhole() *Response {
-	whole := &http.Response{StatusCode: r.StatusCode, Header: r.Header, ContentLength: r.ContentLength}
-	if r.StatusCode == http.StatusPartialContent || r.StatusCode == http.StatusNotModified {
-		_, size, _ := strings.Cut(r.Header.Get("Content-Range"), "/")
-		whole.StatusCode = http.StatusOK
-		whole.ContentLength, _ = strconv.ParseInt(size, 10, 64) // 0 if it is unknown
-	}
-	return &Response{Response: whole, sent: r.sent, received: r.received}
+// statesLifetime reports whether a 304 says that the response which it confirms may be stored.
+func (d *load) statesLifetime(resp *Response) bool {
+	plan := d.plan(resp.asWhole())
+	return plan.reason == Cacheable && plan.stated
 }
 
 // store returns the entry for a whole response, which is a pass marker if that cannot be stored.
@@ -228,11 +187,18 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 	if reason != Cacheable {
 		return d.pass(resp, reason, 0)
 	}
-	if d.fill.variantOf != "" && d.fill.isAlone { // the marker has had the same dependency so far
-		d.control.DependOn(ctx, d.fill.variantOf)
-	}
+	d.dependAsMarkerDid(ctx)
 	tags := d.request.WithTags(plan.tags)
-	if size := int64(len(head)) + resp.ContentLength; http1.IsBuffered(resp.Body) && !resp.isGzipped() && size <= min(d.config.MaxValueBytes, buffers.Uncounted) {
+	size := int64(len(head)) + min(resp.ContentLength, httpvalue.MaxDiskLength)
+	switch {
+	case resp.confirmsDescriptor():
+		resp.Close()
+		return d.descriptor(head, resp.confirmed.DiskBody(), plan, resp)
+	case size > d.config.MaxValueBytes && d.prefersGzip(resp):
+		return d.askForGzip(ctx, resp)
+	case size > d.config.MaxValueBytes && d.keptFromDisk(resp, ReasonTooLarge) == Cacheable:
+		return d.storeOnDisk(ctx, resp, head, plan)
+	case http1.IsBuffered(resp.Body) && !resp.isGzipped() && size <= min(d.config.MaxValueBytes, buffers.Uncounted):
 		defer resp.Close() // nobody has to wait for this body, so it needs no spool
 		value := slices.Grow(head, int(resp.ContentLength))[:size]
 		if _, err := io.ReadFull(resp.Body, value[len(head):]); err != nil {
@@ -246,7 +212,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		return d.pass(resp, reason, 0)
 	}
 
-	streams := false
+	streams, isOffered := false, false
 	value, reason, err := s.await(ctx, func() {
 		streams = d.answers && d.fill.Receiver != nil && (!d.leftOut || plan.suitsAnyRequest())
 		if streams {
@@ -257,6 +223,7 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		// Clients that share a body which is too large to store would have to keep the same pace.
 		if entry, _ := EntryOf(string(head), httpvalue.ContentType); d.fill.hasReader() && s.isLikelyToFit() {
 			s.predict(d.control, tags)
+			isOffered = true
 			d.control.OfferStream(tags, arrival{entry, s, d.Loader})
 		}
 	})
@@ -266,14 +233,21 @@ func (d *load) store(ctx context.Context, resp *Response) (loader.Result, error)
 		return loader.Result{}, d.unreadable(ctx, err)
 	case reason != Cacheable:
 		defer s.release()
-		resp.unlink()
-		if streams {
-			return d.marker(resp, reason, 0)
+		if reason == ReasonTooLarge && !streams && !isOffered && d.prefersGzip(resp) {
+			s.release()
+			return d.askForGzip(ctx, resp)
 		}
-		return d.pass(s.follow(), reason, 0)
+		return d.giveUp(ctx, s, head, reason, plan, streams)
 	}
 	d.control.AfterStore(func() { d.fill.releaseAfterRead(s) })
 	return plan.result(value, tags, resp), nil
+}
+
+// dependAsMarkerDid keeps the dependency of a variant whose entry replaces a marker.
+func (d *load) dependAsMarkerDid(ctx context.Context) {
+	if d.fill.variantOf != "" && d.fill.isAlone {
+		d.control.DependOn(ctx, d.fill.variantOf)
+	}
 }
 
 func (p storagePlan) result(value []byte, tags []string, resp *Response) loader.Result {
@@ -292,13 +266,14 @@ func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 		audience = anonymous // it is public
 	}
 	byCoding, ok := d.request.variesByCoding(resp.Header)
-	if d.asSent && !ok {
+	choseCoding := d.asSent || d.asksForGzip
+	if choseCoding && !ok {
 		return nil, ReasonVary
 	}
 	if d.request.audience == anonymous {
 		plan.meta.Flags |= httpvalue.FlagAnonymous
 	}
-	names := varyNames(resp.Header, d.asSent && byCoding, !plan.stated)
+	names := varyNames(resp.Header, choseCoding && byCoding, !plan.stated)
 	if !plan.stated { // the digest covers these anyway, but explain needs their names
 		unlisted := d.request.UnlistedHeaders()
 		names = selector{names: strings.Join(unlisted[:min(len(unlisted), maxUnlistedNames)], ",")}.with(names)
@@ -312,6 +287,11 @@ func (d *load) head(resp *Response, plan storagePlan) ([]byte, Reason) {
 	if plan.meta.Flags&httpvalue.FlagValidate != 0 {
 		resp.Header.Set(nonceHeader, rand.Text())
 		defer delete(resp.Header, nonceHeader)
+	}
+	delete(resp.Header, targetHeader) // the origin has no say in it
+	if resp.redirects != nil {
+		resp.Header.Set(targetHeader, resp.redirects.target)
+		defer delete(resp.Header, targetHeader)
 	}
 	head, err := httpvalue.Head(plan.meta, resp.Header)
 	switch {
@@ -341,7 +321,7 @@ func (d *load) pass(resp *Response, reason Reason, ttl time.Duration) (loader.Re
 // deliver lets a response outlive the load, and hands it to the client. If it does not answer the
 // client's request, the client finds the marker and asks the origin itself.
 func (d *load) deliver(resp *Response, reason Reason) {
-	if d.leftOut || !d.answers && resp.StatusCode == http.StatusOK {
+	if d.leftOut || !d.answers && resp.StatusCode == http.StatusOK || resp.confirmsDescriptor() {
 		resp.Close()
 		return
 	}

@@ -13,6 +13,7 @@
 //     invalidates all its variants. The first response then moves to a slot too, and leaves an index.
 //   - A load forwards the request of the client that leads it, and that client gets the response as it
 //     arrives. So do the waiters of a slow response. Storing is a copy on the side, which can be given up at any time.
+//   - A body that is too large or too slow for the load goes to a download, and the result is its descriptor.
 //   - A load's result goes to every waiter. A response that must not be shared is therefore never
 //     a result. It is handed to the request that caused it, and the result is a pass marker, which
 //     sends all others to the origin. The first of their responses that can be stored replaces it.
@@ -29,9 +30,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cocache/cocache/internal/bodystore"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/internal/notice"
 	"github.com/cocache/cocache/loaders/capability"
+	"github.com/cocache/cocache/loaders/httploader/download"
 	"github.com/cocache/cocache/loaders/tally"
 	"github.com/cocache/cocache/runtime/loader"
 )
@@ -68,6 +71,8 @@ type Config struct {
 	Log *slog.Logger
 	// Buffers limits the memory of responses that are being stored or sent.
 	Buffers buffers.Share
+	// Disk keeps the bodies that Redis does not. It is nil if there is none, as for fetch handlers and trial loads.
+	Disk *bodystore.Namespace
 }
 
 // Transport sends requests to the origin. *capability.Fetcher implements it.
@@ -85,17 +90,22 @@ type Loader struct {
 	via    string // identifies this loader in Via headers
 	tally  tally.Tally
 
+	downloads *download.Table // nil for a handler
+
 	handler loader.Loader // takes the place of fetch; nil unless the Loader is from NewHandler
 
-	varyWarned atomic.Bool   // see warnOfUnlistedVary
-	cutOffs    notice.Notice // see warnOfCutOff
+	varyWarned  atomic.Bool   // see warnOfUnlistedVary
+	cutOffs     notice.Notice // see warnOfCutOff
+	targetsVary atomic.Bool   // see canResume
 
 	wholeRequests sync.Map // of hashes of keys; see mayRequestWhole
 }
 
 // New returns a loader for origin, which fetch reaches. Close closes fetch.
 func New(origin string, fetch Transport, c Config) *Loader {
-	return &Loader{config: c, origin: origin, fetch: fetch, via: "cocache-" + rand.Text()[:10]}
+	l := &Loader{config: c, origin: origin, fetch: fetch, via: "cocache-" + rand.Text()[:10]}
+	l.downloads = &download.Table{Disk: c.Disk, Buffers: c.Buffers, MaxLead: 2 * c.MaxValueBytes, OnCutOff: l.warnOfCutOff}
+	return l
 }
 
 // Config returns the loader's settings.

@@ -25,7 +25,8 @@ type Response struct {
 	Value []byte
 
 	sent, received time.Time
-	confirmed      *Entry // whose body it has after a 304; otherwise nil
+	redirects      *redirects // nil unless some were followed
+	confirmed      *Entry     // whose body it has after a 304; otherwise nil
 	cancel         context.CancelCauseFunc
 	unlink         func() bool // from the context that ends the response
 }
@@ -59,6 +60,9 @@ func (l *Loader) Send(ctx context.Context, req *http.Request, target string) (*R
 // Send is Loader.Send for a request that r has caused, and applies the rules of r's route to the response.
 func (r *Request) Send(ctx context.Context, req *http.Request, target string) (*Response, error) {
 	resp, err := r.loader.Send(ctx, req, target)
+	if err == nil {
+		r.inheritFromRedirects(req, resp)
+	}
 	if err == nil && r.route.DropSetCookie {
 		delete(resp.Header, "Set-Cookie")
 		delete(resp.Header, "Set-Cookie2")

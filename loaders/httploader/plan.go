@@ -24,6 +24,16 @@ func (p storagePlan) suitsAnyRequest() bool {
 }
 
 func (d *load) plan(resp *Response) storagePlan {
+	p := d.planForAnySize(resp)
+	if p.reason == Cacheable && resp.ContentLength > d.config.MaxValueBytes {
+		if reason := d.keptFromDisk(resp, ReasonTooLarge); reason != Cacheable {
+			return storagePlan{reason: reason}
+		}
+	}
+	return p
+}
+
+func (d *load) planForAnySize(resp *Response) storagePlan {
 	if d.fill.OnlyChecks || d.request.standsIn && resp.StatusCode/100 != 2 {
 		return storagePlan{reason: ReasonOwnRequest}
 	}
@@ -40,7 +50,7 @@ func (d *load) plan(resp *Response) storagePlan {
 	if reason := unshareable(resp, directives, f); reason != Cacheable {
 		return storagePlan{reason: reason}
 	}
-	tags, err := tagsOf(resp.Header)
+	tags, err := resp.tags()
 	p := storagePlan{ttl: f.lifetime - f.age, tags: tags, stated: f.stated, meta: httpvalue.Meta{Status: resp.StatusCode, Received: resp.received,
 		InitialAge: f.age, Lifetime: f.lifetime, Flags: flagsOf(resp, directives)}}
 	switch stale := d.staleWindows(directives, -p.ttl); {
@@ -50,8 +60,6 @@ func (d *load) plan(resp *Response) storagePlan {
 		return storagePlan{reason: ReasonOwnRequest}
 	case d.request.audience == unkeyed && p.meta.Flags&httpvalue.FlagPublic == 0:
 		return storagePlan{reason: ReasonCredentials, ttl: p.ttl}
-	case resp.ContentLength > d.config.MaxValueBytes:
-		return storagePlan{reason: ReasonTooLarge}
 	case p.ttl >= time.Millisecond, stale.whileRevalidate > 0:
 	case stale.ifError > 0:
 		p.meta.Flags |= httpvalue.FlagOnlyIfError

@@ -48,11 +48,12 @@ const (
 
 	// Reasons that lie in a limit.
 
-	ReasonTooLarge        // limits.max-value-bytes
+	ReasonTooLarge        // limits.max-value-bytes, and it cannot go to the disk
 	ReasonHeadersTooLarge // httpvalue.MaxFieldBytes
-	ReasonTooSlow         // its body took more than half of loads.timeout
+	ReasonTooSlow         // its body took more than half of loads.timeout, and cannot go to the disk
 	ReasonTooManyVariants // MaxVariants
 	ReasonBufferLimit     // limits.max-buffer-bytes
+	ReasonDiskFailure     // the disk refuses writes
 
 	// ReasonPassMarker is that of a stored marker without a reason.
 	ReasonPassMarker
@@ -71,7 +72,7 @@ var reasonNames = [ReasonCount]string{
 	ReasonExpired: "expired", ReasonOutdated: "outdated",
 	ReasonStatus: "status", ReasonVary: "vary", ReasonEventStream: "event-stream", ReasonInvalidHeaders: "invalid-headers",
 	ReasonTooLarge: "too-large", ReasonHeadersTooLarge: "headers-too-large", ReasonTooSlow: "too-slow", ReasonTooManyVariants: "too-many-variants",
-	ReasonBufferLimit: "buffer-limit", ReasonPassMarker: "pass-marker",
+	ReasonBufferLimit: "buffer-limit", ReasonDiskFailure: "disk-failure", ReasonPassMarker: "pass-marker",
 }
 
 func (r Reason) String() string { return reasonNames[r] }

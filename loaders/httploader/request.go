@@ -79,6 +79,9 @@ func (l *Loader) NewRequest(client *http.Request, names httpfield.Names, target 
 			locating = append(locating, name)
 		}
 	}
+	if o.Credentials == ShareCredentials && isRead(client.Method) && !r.cookies.bypass && slices.Equal(credentials, []string{"Authorization"}) {
+		credentials = nil
+	}
 	r.audience = r.audienceOf(credentials)
 	r.onlyCookies = len(credentials) == 1 && credentials[0] == "Cookie" && r.credential == noCredential
 	r.location, r.located = r.locationDigest(locating, client.TLS != nil)

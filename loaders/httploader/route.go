@@ -21,6 +21,9 @@ const (
 	StripCredentials Credentials = "strip"
 	// KeyCredentials caches separately for each set of credentials.
 	KeyCredentials Credentials = "key"
+	// ShareCredentials sends Authorization to the origin, and caches the response for everybody. It is for
+	// origins that give a token to whoever asks. Other credentials are passed.
+	ShareCredentials Credentials = "share"
 )
 
 // Options are the settings of one route.
@@ -77,7 +80,7 @@ func (o *Options) Sharing() string {
 // changesMeaning reports whether the route has rules that an entry of another route may not satisfy.
 // The query rule is none of them, because an entry always holds the response for its own key.
 func (o *Options) changesMeaning() bool {
-	return o.TTL.isSet() || len(o.Tags) > 0 || o.Cookies.isSet() || o.hasHeaderRules()
+	return o.TTL.isSet() || len(o.Tags) > 0 || o.Cookies.isSet() || o.hasHeaderRules() || o.Credentials == ShareCredentials
 }
 
 func (o *Options) hasHeaderRules() bool {
@@ -133,6 +136,9 @@ func NewRoute(o Options, tagger Tagger) *Route {
 		}
 		if len(o.HarmlessHeaders) > 0 { // likewise
 			text = fmt.Appendf(text, " %q", asSet(o.HarmlessHeaders))
+		}
+		if o.Credentials == ShareCredentials { // likewise
+			text = append(text, " share"...)
 		}
 		r.rules = digestOf(text).String()[:2*bytesKept]
 	}

@@ -243,7 +243,7 @@ func (l *Loader) RequestLike(key string, e Entry) (Request, bool) {
 		s = visited
 	}
 	r, ok := l.requestTo(s, key)
-	return r, ok && r.Judge(e) == Usable
+	return r, ok && r.JudgeForKey(e) == Usable
 }
 
 // siteFailure is the error of a handler for one site. It has the text of that error.

@@ -152,14 +152,14 @@ func (r *Request) VariantID(index Entry) string {
 func (e Entry) IsMovable(r *Request) bool {
 	isOfHandler := e.Flags&httpvalue.FlagOfHandler != 0
 	isTrusted := e.Flags&flagIdentified != 0 && !r.distrustsAudience(e, e.selector())
-	return (e.Kind == httpvalue.Pass || e.Kind == httpvalue.Complete && isTrusted) && isOfHandler == r.loader.IsHandler()
+	return (e.Kind == httpvalue.Pass || e.Kind.IsResponse() && isTrusted) && isOfHandler == r.loader.IsHandler()
 }
 
 // MatchesPlainRequest implements cache.HTTPRules.
 func (l *Loader) MatchesPlainRequest(key, response string) bool {
 	r, ok := l.PlainRequest(key)
 	e, _ := EntryOf(response, httpvalue.ContentType)
-	return ok && r.Judge(e) == Usable
+	return ok && r.JudgeForKey(e) == Usable
 }
 
 // IsOtherVariant implements cache.HTTPRules. An index of variants counts as one too.
@@ -184,7 +184,7 @@ func listOf(e Entry) string {
 
 // Covers reports whether e is an index, and knows the headers that select variant.
 func (e Entry) Covers(variant Entry) bool {
-	return e.IsIndex() && (variant.Kind != httpvalue.Complete || slices.Contains(appendLists(nil, e), listOf(variant)))
+	return e.IsIndex() && (!variant.Kind.IsResponse() || slices.Contains(appendLists(nil, e), listOf(variant)))
 }
 
 // NewIndex returns an index with the lists of held, which is in the URL's key, and of known, through which variant
@@ -194,7 +194,7 @@ func (r *Request) NewIndex(held, known, variant Entry) string {
 	if held.IsIndex() || held.IsMovable(r) {
 		lists = appendLists(lists, held)
 	}
-	if variant.Kind == httpvalue.Complete {
+	if variant.Kind.IsResponse() {
 		lists = append(lists, listOf(variant))
 	}
 	latest := lists[len(lists)-1]

@@ -25,42 +25,37 @@ const (
 // spool copies a response's body into the value that a load will store. It reads as fast as the
 // origin sends, and clients may follow at their own pace.
 //
-// The load can give the copy up at any time. The followers then get what was copied, and after that
-// the rest, which the spool relays. The origin's response is closed when the load and all followers are done.
+// The load can give the copy up at any time. It then hands the body and the followers over to a
+// download. The origin's response is closed when the load and all followers are done.
 type spool struct {
-	loader  *Loader
 	origin  *Response
 	client  http.Response // origin's, as it was before its body was read
 	share   buffers.Share
 	start   int           // of the body in the value
 	limit   int           // of the value's length
 	end     int           // the value's length when it is complete, or -1 if that is unknown
-	settled chan struct{} // closed when the copy is complete, has failed, or was given up
-	stopped chan struct{} // closed when nothing reads the origin's body any more
+	settled chan struct{} // closed when copy has returned
 	gzipped bool          // see Response.isGzipped
 
-	mu          sync.Mutex
-	arrived     sync.Cond // followers wait for it
-	consumed    sync.Cond // relay waits for it
-	value       piece     // the head and the body so far; only copy appends
-	first, last *piece    // those that somebody still needs
-	spare       []byte    // the memory of a relayed piece that all have read; may be nil
-	held        int       // the memory of those pieces
-	counted     int       // the part of held that share has given
-	err         error     // of the origin's body; io.EOF if it is complete
-	reason      Reason    // why the copy was given up
-	isDegraded  bool      // see predict
-	loading     bool      // the load has not yet called release
-	followers   map[*follower]struct{}
+	mu         sync.Mutex
+	arrived    sync.Cond // followers wait for it
+	value      []byte    // the head and the body so far; only copy appends
+	counted    int       // the part of value's memory that share has given
+	err        error     // of the origin's body; io.EOF if it is complete
+	reason     Reason    // why the copy was given up
+	isDegraded bool      // see predict
+	isCopying  bool      // copy may still append to value
+	loading    bool      // the load has not yet called release
+	followers  map[*follower]struct{}
 }
 
 // startSpool begins to append resp's body to head. If there is no room, it returns only the reason.
 func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
 	s := &spool{origin: resp, client: *resp.Response, share: l.config.Buffers, start: len(head), limit: int(l.config.MaxValueBytes), end: -1,
-		settled: make(chan struct{}), stopped: make(chan struct{}), value: piece{data: head}, loading: true,
-		followers: map[*follower]struct{}{}, loader: l, gzipped: resp.isGzipped()}
-	s.arrived.L, s.consumed.L = &s.mu, &s.mu
-	s.first, s.last, s.client.Trailer = &s.value, &s.value, maps.Clone(resp.Trailer)
+		settled: make(chan struct{}), value: head, loading: true, isCopying: true,
+		followers: map[*follower]struct{}{}, gzipped: resp.isGzipped()}
+	s.arrived.L = &s.mu
+	s.client.Trailer = maps.Clone(resp.Trailer)
 	capacity := min(len(head)+firstCapacity, s.limit)
 	if resp.ContentLength > l.config.MaxValueBytes-int64(len(head)) || len(head) > s.limit {
 		return nil, ReasonTooLarge
@@ -71,15 +66,8 @@ func (l *Loader) startSpool(resp *Response, head []byte) (*spool, Reason) {
 	if !s.growLocked(capacity) {
 		return nil, ReasonBufferLimit
 	}
-	go s.run()
+	go s.copy()
 	return s, Cacheable
-}
-
-// run reads the origin's body.
-func (s *spool) run() {
-	defer close(s.stopped)
-	s.copy()
-	s.relay()
 }
 
 // readOrigin runs without the lock. A panic in the code that parses and masks the body ends only this response.
@@ -96,7 +84,7 @@ func (s *spool) holdLocked(bytes int) bool {
 	if counted < s.counted {
 		s.share.Release(int64(s.counted - counted))
 	}
-	s.held, s.counted = bytes, counted
+	s.counted = counted
 	return true
 }
 
@@ -105,7 +93,7 @@ func (s *spool) growLocked(size int) bool {
 	if !s.holdLocked(size) {
 		return false
 	}
-	s.value.data, s.value.cost = append(make([]byte, 0, size+1), s.value.data...), size
+	s.value = append(make([]byte, 0, size+1), s.value...)
 	return true
 }
 
@@ -113,26 +101,28 @@ func (s *spool) copy() {
 	defer close(s.settled)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for v := &s.value; s.err == nil && s.reason == Cacheable; s.arrived.Broadcast() {
-		free := v.data[len(v.data):cap(v.data)]
+	for ; s.err == nil && s.reason == Cacheable; s.arrived.Broadcast() {
+		value := s.value
+		free := value[len(value):cap(value)]
 		s.mu.Unlock()
 		n, err := s.readOrigin(free)
 		reason := Cacheable
 		if err == io.EOF && s.gzipped {
-			reason, err = checkGzip(&s.client, v.data[s.start:len(v.data)+n], int64(s.limit))
+			reason, err = checkGzip(&s.client, value[s.start:len(value)+n], int64(s.limit))
 		}
 		s.mu.Lock()
-		v.data, s.err = v.data[:len(v.data)+n], err
+		s.value, s.err = s.value[:len(s.value)+n], err
 		switch {
 		case s.reason != Cacheable:
 		case reason != Cacheable:
 			s.reason = reason
-		case len(v.data) > s.limit:
+		case len(s.value) > s.limit:
 			s.reason = ReasonTooLarge
-		case err == nil && n == len(free) && !s.growLocked(min(2*len(v.data), s.limit)):
+		case err == nil && n == len(free) && !s.growLocked(min(2*len(s.value), s.limit)):
 			s.reason = ReasonBufferLimit
 		}
 	}
+	s.isCopying = false
 }
 
 // settles reports whether the copy ends within that time.
@@ -175,24 +165,24 @@ func (s *spool) await(ctx context.Context, slow, slower func()) (value []byte, _
 	case s.reason != Cacheable:
 		return nil, s.reason, nil
 	case s.err == io.EOF:
-		return s.value.data, Cacheable, nil
+		return s.value, Cacheable, nil
 	}
 	return nil, Cacheable, s.err
 }
 
 // isLikelyToFit reports whether the body has a known length, or has so far arrived slowly.
-func (s *spool) isLikelyToFit() bool {
+func (s *spool) isLikelyToFit() bool { return s.end >= 0 || s.size() < s.limit/8 }
+
+// size returns the length of the value so far.
+func (s *spool) size() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.end >= 0 || len(s.value.data) < s.limit/8
+	return len(s.value)
 }
 
 // predict sets Response.IsDegraded for the followers that come later. Only the load may call it.
 func (s *spool) predict(control loader.Control, tags []string) {
-	s.mu.Lock()
-	size := max(s.end, len(s.value.data))
-	s.mu.Unlock()
-	mayStore := control.MayStore(s.client.StatusCode, tags, int64(size))
+	mayStore := control.MayStore(s.client.StatusCode, tags, int64(max(s.end, s.size())))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.isDegraded = !mayStore
@@ -210,16 +200,15 @@ func (s *spool) release() {
 func (s *spool) leaveAndUnlock(wasUser bool) {
 	isLast := wasUser && !s.isUsedLocked()
 	s.arrived.Broadcast()
-	s.consumed.Signal()
 	s.mu.Unlock()
 	if !isLast {
 		return
 	}
 	s.origin.Close()
-	<-s.stopped
+	<-s.settled
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.value.data = nil
+	s.value = nil
 	s.holdLocked(0)
 }
 

@@ -31,7 +31,9 @@ const (
 )
 
 // Sendable reports whether a stored header is meant for clients.
-func Sendable(name string) bool { return name != selectorHeader && name != nonceHeader }
+func Sendable(name string) bool {
+	return name != selectorHeader && name != nonceHeader && name != reasonHeader && name != httpvalue.BodyField && name != targetHeader
+}
 
 // Verdict is what an entry means for a request.
 type Verdict uint8
@@ -50,9 +52,9 @@ func (r *Request) Judge(e Entry) Verdict {
 		return Mismatch
 	case e.Kind == httpvalue.Pass && r.hasOtherScheme(e):
 		return Mismatch
-	case e.Kind != httpvalue.Complete && (s.audience == r.audience && s.rules == r.route.rules || !r.MayFill()):
+	case !e.Kind.IsResponse() && (s.audience == r.audience && s.rules == r.route.rules || !r.MayFill()):
 		return Pass
-	case e.Kind != httpvalue.Complete:
+	case !e.Kind.IsResponse():
 		return Mismatch
 	case r.audience == unkeyed && s.audience == anonymous && !r.route.sharesWithCredentials(e) && (!r.MayFill() || r.hasDigest(s.digest, s.names)):
 		return Pass
@@ -64,6 +66,15 @@ func (r *Request) Judge(e Entry) Verdict {
 		return Validate
 	}
 	return Usable
+}
+
+// JudgeForKey is Judge for a reader that cannot use the disk, such as one that has only a key.
+func (r *Request) JudgeForKey(e Entry) Verdict {
+	verdict := r.Judge(e)
+	if e.Kind == httpvalue.OnDisk && verdict != Mismatch {
+		return Pass
+	}
+	return verdict
 }
 
 func isRedirect(status int) bool { return status/100 == 3 && status != http.StatusNotModified }

@@ -3,7 +3,7 @@
 // placeholder {{secret:NAME}}, which stands for a secret in a request.
 //
 // A Rule says which occurrences of a Secret are masked, and a Set applies rules to headers, bodies and streams.
-// docs/internals/masking.md states the guarantees.
+// docs/internals/rationale.md, "Masking", states the guarantees.
 package masking
 
 import (

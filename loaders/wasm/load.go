@@ -98,9 +98,11 @@ func (l *single) runInSlot(ctx context.Context, kind abi.Kind, reqs []loader.Req
 		return nil, err
 	}
 	defer l.pool.release(slot)
-	interruptible := slot.interruptible(ctx)
-	defer interruptible.Cancel(nil)
-	ctx = interruptible
+	if slot.holder != nil { // only a memory ceiling ends a call from outside
+		interruptible := slot.interruptible(ctx)
+		defer interruptible.Cancel(nil)
+		ctx = interruptible
+	}
 	hasState := slot.inst != nil && l.spec.Isolation == Pooled
 	out, full, err := l.attempt(ctx, slot, kind, reqs)
 	if full && hasState && slot.holder.Err() == nil { // what earlier calls have left may be the cause

@@ -17,7 +17,7 @@ import (
 
 // ReadAlone loads a key for this caller alone, whatever the tiers hold. marker is an HTTP response or pass
 // marker that an earlier read of the key has returned, or "". The result is stored only in its place,
-// and only if it is a complete response. Errors are those of Get.
+// and only if it is no marker itself. Errors are those of Get.
 func (c *Cache) ReadAlone(ctx context.Context, key, marker string) (Lookup, error) {
 	reads, items := []read{{Cache: c, key: key, mode: modeAlone}}, make([]Item, 1)
 	if marker != "" {
@@ -45,8 +45,8 @@ func (l *load) beginAlone() {
 
 // claimMarker precedes step 5. The result is not stored unless the load gets the marker's refresh token.
 func (l *load) claimMarker(ctx context.Context) {
-	isComplete := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind == httpvalue.Complete
-	if l.marker == "" || l.Err != nil || l.noStore || l.overdue || !isComplete {
+	isResponse := httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind.IsResponse()
+	if l.marker == "" || l.Err != nil || l.noStore || l.overdue || !isResponse {
 		l.noStore = true
 		return
 	}

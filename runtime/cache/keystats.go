@@ -21,7 +21,7 @@ func (l *load) sampleLoad() {
 	_, isRemote := l.callerLoader.(clientLoader)
 	load := keystats.Load{Key: l.key, Tags: l.tags, Missed: l.mode == modeGet, Announced: isRemote || l.mode == modeReload}
 	load.Absent = l.Lookup.Kind == Absent
-	if l.Lookup.StoredL1 && httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind == httpvalue.Complete {
+	if l.Lookup.StoredL1 && httpvalue.MetaOf(l.Lookup.Value, l.Lookup.ContentType).Kind.IsResponse() {
 		load.TTL = l.Lookup.TTL
 	}
 	load.Value, load.ContentType = l.Lookup.Value, l.Lookup.ContentType

@@ -1,15 +1,12 @@
 package channel
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
-	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/runtime/frame"
 	"github.com/redis/rueidis"
 )
@@ -19,10 +16,6 @@ const (
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
 )
-
-// channelsPerRequest keeps commands within the argument limits of managed services. That of
-// ElastiCache Serverless is 3,999.
-const channelsPerRequest = 1000
 
 // run keeps a connection until ctx ends.
 func (s *Subscriber) run(ctx context.Context) {
@@ -118,127 +111,6 @@ func (s *Subscriber) wanted() map[string]*subscription {
 	return maps.Clone(s.channels)
 }
 
-// link is one connection and what it was asked to subscribe to: once each,
-// because every confirmation resets the namespace.
-type link struct {
-	*Subscriber
-	conn  rueidis.DedicatedClient
-	asked map[string]*subscription
-	pulse *frame.Pulse // as of the last heartbeat; to be heard by the next
-}
-
-// follow subscribes to what is wanted and was not asked for, and ends what is not
-// wanted any more.
-func (l *link) follow(ctx context.Context, wanted map[string]*subscription) error {
-	var come, gone []string
-	for channel, sub := range wanted {
-		if l.asked[channel] != sub {
-			come = append(come, channel)
-		}
-	}
-	for channel := range l.asked {
-		if wanted[channel] == nil {
-			gone = append(gone, channel)
-		}
-	}
-	l.asked = wanted
-	for channels := range slices.Chunk(come, channelsPerRequest) {
-		if err := l.subscribe(ctx, channels); err != nil {
-			return err
-		}
-	}
-	for channels := range slices.Chunk(gone, channelsPerRequest) {
-		if err := l.unsubscribe(ctx, channels); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// unsubscribe leaves channels, or postpones that to the next heartbeat while the server rejects
-// PING, which would cost the connection (see guarded).
-func (l *link) unsubscribe(ctx context.Context, channels []string) error {
-	err := l.ping(ctx)
-	if said(err) {
-		for _, channel := range channels {
-			l.asked[channel] = nil
-		}
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	var commands []rueidis.Completed
-	for _, subscribe := range l.verbs.subscribe(l.conn.B(), channels) {
-		commands = append(commands, guarded(l.conn.B(), subscribe, l.verbs.unsubscribe)...)
-	}
-	for errs := range slices.Chunk(l.do(ctx, commands...), guardedLength) {
-		if errs[1] != nil {
-			return cmp.Or(errs[0], errs[1])
-		}
-	}
-	return nil
-}
-
-func (l *link) ping(ctx context.Context) error { return l.do(ctx, l.conn.B().Ping().Build())[0] }
-
-// subscribe asks for channels, as far as can be together; where the server says no to
-// several, one by one, so that a channel which may not be heard takes no other's messages.
-func (l *link) subscribe(ctx context.Context, channels []string) error {
-	commands := l.verbs.subscribe(l.conn.B(), channels)
-	for i, err := range l.do(ctx, commands...) {
-		switch {
-		case err == nil:
-		case !said(err):
-			return err
-		case len(commands) == len(channels):
-			l.refuse(channels[i], err)
-		default:
-			for _, channel := range channels {
-				if err := l.subscribe(ctx, []string{channel}); err != nil {
-					return err
-				}
-			}
-		}
-	}
-	return nil
-}
-
-// refuse notes a channel that may not be heard; it is asked for again at the next
-// heartbeat.
-func (l *link) refuse(channel string, err error) {
-	l.mu.Lock()
-	l.asked[channel].rejection = err
-	l.mu.Unlock()
-	delete(l.asked, channel)
-	if answer, ok := rueidis.IsRedisErr(err); ok {
-		if _, elsewhere := answer.IsMoved(); elsewhere {
-			wait.Notify(l.strayed)
-			return
-		}
-	}
-	if l.refused.Due() {
-		l.opts.Logger.Warn("Redis rejected the invalidation subscription; retrying", "channel", channel, "error", err)
-	}
-}
-
-// said reports whether err is what the server said.
-func said(err error) bool {
-	_, ok := rueidis.IsRedisErr(err)
-	return ok
-}
-
-// do sends commands in one round trip.
-func (l *link) do(ctx context.Context, commands ...rueidis.Completed) []error {
-	ctx, cancel := context.WithTimeout(ctx, l.opts.Timeout)
-	defer cancel()
-	errs := make([]error, len(commands))
-	for i, result := range l.conn.DoMulti(ctx, commands...) {
-		errs[i] = result.Error()
-	}
-	return errs
-}
-
 var (
 	errLost        = errors.New("connection lost")
 	errUnconfirmed = errors.New("a subscription is not confirmed")
@@ -306,111 +178,4 @@ func (s *Subscriber) auditAll() (more bool) {
 		s.reset(sub, Audit)
 	}
 	return more
-}
-
-// reset begins a new account, before the copies made under the old one are
-// dropped.
-func (s *Subscriber) reset(sub *subscription, cause Cause) {
-	s.mu.Lock()
-	sub.audit.Restart(time.Now())
-	s.mu.Unlock()
-	sub.handler.Reset(cause)
-}
-
-// confirm: from here on messages arrive; those before may be missing, so the
-// namespace is reset before the channel counts as confirmed. A confirmation that
-// a given up connection brings late counts for nothing.
-func (s *Subscriber) confirm(connection int, channel string) {
-	sub := s.current(connection, channel)
-	if sub == nil {
-		return
-	}
-	s.reset(sub, Subscribed)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if connection != s.connection {
-		return // lost meanwhile
-	}
-	sub.up, sub.since = true, time.Now()
-	sub.confirm()
-	sub.rejection, sub.lazy = nil, false
-}
-
-// letGo: the server has ended a subscription by itself, as it does when the channel's slot
-// moves to another. What was wanted is asked for again, here or elsewhere.
-func (s *Subscriber) letGo(connection int, channel string) {
-	s.mu.Lock()
-	sub := s.channels[channel]
-	if connection != s.connection || sub == nil || !sub.up { // or it was ended by us, and perhaps begun anew
-		s.mu.Unlock()
-		return
-	}
-	again := sub.again()
-	s.placeLocked(channel, again)
-	s.mu.Unlock()
-	again.handler.Reset(Heartbeat)
-	wait.Notify(s.strayed)
-}
-
-// current is the channel's subscription, nil when the connection is no longer
-// the living one.
-func (s *Subscriber) current(connection int, channel string) *subscription {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if connection != s.connection {
-		return nil
-	}
-	return s.channels[channel]
-}
-
-// down tells every namespace that had messages that it has none now; false
-// when there was none to tell.
-func (s *Subscriber) down() bool {
-	s.mu.Lock()
-	s.connection++
-	s.connected = false
-	var lost []*subscription
-	for _, sub := range s.channels {
-		if sub.up {
-			sub.up = false
-			lost = append(lost, sub)
-		}
-	}
-	s.mu.Unlock()
-	for _, sub := range lost {
-		s.reset(sub, Heartbeat)
-	}
-	return len(lost) > 0
-}
-
-func (s *Subscriber) message(channel, text string) {
-	f, err := frame.Decode(text)
-	s.mu.Lock()
-	sub := s.channels[channel]
-	if sub != nil && err == nil {
-		s.hearLocked(sub, f)
-	}
-	s.mu.Unlock()
-	switch {
-	case sub == nil, errors.Is(err, frame.ErrLegacyReset):
-	case err != nil:
-		if !errors.Is(err, frame.ErrReset) && s.unreadable.Due() {
-			s.opts.Logger.Warn("invalid message on the invalidation channel; clearing the namespace's local cache", "channel", channel, "error", err)
-		}
-		s.reset(sub, BadFrame)
-	case f.Announcement == nil:
-		sub.handler.Changed(f)
-	}
-}
-
-func (s *Subscriber) hearLocked(sub *subscription, f frame.Frame) {
-	now := time.Now()
-	sub.audit.Hear(f, now)
-	if f.Announcement == nil {
-		return
-	}
-	if f.Sender == sub.node {
-		sub.pulse = now
-	}
-	wait.Notify(s.audits)
 }

@@ -1,6 +1,7 @@
 package httpvalue
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -13,8 +14,8 @@ import (
 
 const (
 	gzipMagic = "\x1f\x8b"
-	// maxExpansion bounds what CheckGzip decodes, as a multiple of the largest value.
-	maxExpansion = 16
+	// MaxExpansion bounds what CheckGzip decodes, as a multiple of the largest value.
+	MaxExpansion = 16
 )
 
 // EndsInGzip reports whether gzip is the last coding in the lines of a Content-Encoding.
@@ -31,11 +32,16 @@ func EndsInGzip(contentEncoding []string) (ends bool) {
 // always show. Like browsers, it ignores other bytes after the stream. maxBytes is the size of the largest value.
 // The error wraps ErrTooLarge if the check would take too long.
 func CheckGzip(body []byte, maxBytes int64) error {
-	most := min(maxBytes, 1<<40) * maxExpansion
+	return CheckGzipStream(bytes.NewReader(body), maxBytes)
+}
+
+// CheckGzipStream is CheckGzip for a body that is arriving. It may return before the end of that.
+func CheckGzipStream(body io.Reader, maxBytes int64) error {
+	most := min(maxBytes, 1<<40) * MaxExpansion
 	var decoder gzip.Reader
-	for rest, left := bytes.NewReader(body), most; rest.Len() > 0; {
-		if next := body[len(body)-rest.Len():]; !strings.HasPrefix(gzipMagic, string(next[:min(len(next), len(gzipMagic))])) {
-			break
+	for rest, left := bufio.NewReader(body), most; ; {
+		if next, _ := rest.Peek(len(gzipMagic)); len(next) == 0 || !strings.HasPrefix(gzipMagic, string(next)) {
+			return nil
 		}
 		err := decoder.Reset(rest)
 		if err == nil {
@@ -51,5 +57,4 @@ func CheckGzip(body []byte, maxBytes int64) error {
 			return fmt.Errorf("%w: its gzip body decodes to more than %d bytes", ErrTooLarge, most)
 		}
 	}
-	return nil
 }

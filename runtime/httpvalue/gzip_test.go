@@ -16,7 +16,7 @@ func FuzzCheckGzip(f *testing.F) {
 		w := gzip.NewWriter(&b)
 		_, _ = w.Write(text) // a Buffer does not fail
 		_ = w.Close()
-		if err := CheckGzip(b.Bytes(), 100); (err != nil) != (len(text) > 100*maxExpansion) || err != nil && !errors.Is(err, ErrTooLarge) {
+		if err := CheckGzip(b.Bytes(), 100); (err != nil) != (len(text) > 100*MaxExpansion) || err != nil && !errors.Is(err, ErrTooLarge) {
 			t.Errorf("a whole stream of %d bytes: %v", len(text), err)
 		}
 		if CheckGzip(b.Bytes()[:1+int(cut)%(b.Len()-1)], 1<<20) == nil {

@@ -50,7 +50,11 @@ const (
 	Complete Kind = iota // a response that can be sent
 	Variants             // the response depends on the request headers that Vary names
 	Pass                 // the response cannot be shared, so each request goes to the origin
+	OnDisk               // a response without its body; it is stored as a Pass, see BodyField
 )
+
+// IsResponse reports whether k is not a marker. Only a Complete response has its body.
+func (k Kind) IsResponse() bool { return k == Complete || k == OnDisk }
 
 // Meta is what a cache knows about a response, apart from its fields and body.
 type Meta struct {
@@ -80,7 +84,7 @@ type Response struct {
 
 var errMalformed = errors.New("malformed response value")
 
-// Parse splits a value in constant time, without allocating.
+// Parse splits a value without allocating, and a complete response in constant time.
 func Parse(value string) (Response, error) {
 	if len(value) < fieldsAt || value[versionAt] != version {
 		return Response{}, errMalformed
@@ -103,6 +107,11 @@ func Parse(value string) (Response, error) {
 		return Response{}, err
 	}
 	r.fields, r.Body = rest[:size], rest[size:]
+	if r.Kind == Pass && r.Status == 200 {
+		if _, ok := parseDiskBody(r.Get(BodyField)); ok {
+			r.Kind = OnDisk
+		}
+	}
 	return r, nil
 }
 

@@ -72,7 +72,7 @@ func runtimeTests(t *testing.T) map[string]bool {
 		}
 		return nil
 	}
-	for _, root := range []string{"../../runtime", "../../host/internal", "../protocol/failover", "../../loaders/internal/postgres"} {
+	for _, root := range []string{"../../runtime", "../../host/internal", "../protocol/failover", "../../loaders/internal/postgres", "../../internal/bodystore"} {
 		if err := filepath.WalkDir(root, collect); err != nil {
 			t.Fatal(err)
 		}

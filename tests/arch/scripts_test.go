@@ -22,7 +22,7 @@ func TestScriptsRemoveNothingBeforeTheyAdd(t *testing.T) {
 			source, err := fs.ReadFile(tree, name)
 			scripts += strings.Count(string(source), "redis.call(")
 			for _, lines := range removeThenAdd.FindAllString(string(source), -1) {
-				t.Errorf("%s loses data if Redis refuses the second write; see docs/internals/scripts.md:\n%s", name, lines)
+				t.Errorf("%s loses data if Redis refuses the second write; see docs/internals/writes.md:\n%s", name, lines)
 			}
 			return err
 		})

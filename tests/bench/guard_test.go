@@ -173,7 +173,7 @@ func TestAllocations(t *testing.T) {
 	}
 	for name, most := range map[string]float64{
 		"L2 hit": 0, "L1 hit of 100 B, one caller": 27, "cold miss": 83, "getAll of 100 from L1": 245,
-		"HTTP hit in L2, 16 connections": 13, "call of a Wasm loader": 9, "call of a script in this process": 415,
+		"HTTP hit in L2, 16 connections": 13, "call of a Wasm loader": 8, "call of a script in this process": 415,
 	} {
 		t.Run(name, func(t *testing.T) {
 			ours := rows[slices.IndexFunc(rows, func(r row) bool { return r.name == name })].open(t)[0]

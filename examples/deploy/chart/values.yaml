@@ -65,6 +65,14 @@ persistence:
   size: 2Gi
   storageClass: "" # default: the cluster's
 
+# The large responses of routes take up to a quarter of the volume above, and at most 10 GiB.
+# Without that volume they take 256 MiB of ephemeral storage, unless config.disk is set.
+# With a size, such as 500Gi, each instance gets a second volume that is only for them.
+# Kubernetes does not allow changes of these values after the installation.
+disk:
+  size: ""
+  storageClass: "" # default: the cluster's
+
 # A pod's grace period is the sum of these and 10 s.
 shutdown:
   delaySeconds: 5 # how long an instance keeps serving while load balancers remove it

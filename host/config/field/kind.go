@@ -40,6 +40,7 @@ var (
 	Number     = Kind{Name: "number", Pattern: regexp.MustCompile(`^(0|[1-9][0-9]*)$`), Plain: []string{"integer"}}
 	Percentage = Kind{Name: "percentage", Pattern: regexp.MustCompile(`^(0|(0|[1-9][0-9]*) ?%)$`)}
 	Size       = Kind{Name: "size", Pattern: regexp.MustCompile(`^([1-9][0-9]*( *[Bb])?|([1-9][0-9]*(\.[0-9]+)?|0\.[0-9]+) *[KMGTkmgt]([Ii][Bb]?|[Bb]))$`)}
+	SizeOrZero = Kind{Name: "size-or-zero", Pattern: regexp.MustCompile(`^0$|` + Size.Pattern.String())}
 	Duration   = Kind{Name: "duration", Pattern: regexp.MustCompile(`^(` + anyTime + `)*` + someTime + `(` + anyTime + `)*$`)}
 	Pause      = Kind{Name: "pause", Pattern: regexp.MustCompile(`^(0|(` + anyTime + `)+)$`)}
 	SHA256     = Kind{Name: "sha256", Pattern: regexp.MustCompile(`^(sha256:)?[0-9a-fA-F]{64}$`), Plain: []string{"number"}}

@@ -102,6 +102,8 @@ func (w writer) define(k Kind) {
 	switch k.Name {
 	case Size.Name:
 		options = append(options, object{"type": "integer", "minimum": 1})
+	case SizeOrZero.Name:
+		options = append(options, object{"type": "integer", "minimum": 0})
 	case Pause.Name, Percentage.Name:
 		options = append(options, object{"const": 0})
 	}

@@ -28,7 +28,7 @@ var namespaceFields = allow(`
 	loader.sql.query loader.sql.result loader.sql.key loader.sql.tags loader.sql.batch-query
 	loader.http.h2c loader.http.headers loader.http.default-ttl loader.http.pass-ttl loader.http.keep
 	invalidate-on.table invalidate-on.key invalidate-on.tag invalidate-on.prefix`,
-	map[string]*grant{"loader.allow.http": origins, "loader.http.origin": origins,
+	map[string]*grant{"loader.allow.http": origins, "loader.http.origin": origins, "loader.http.follow-redirects": origins,
 		"loader.allow.databases": databases, "loader.sql.database": databases, "invalidate-on.database": databases})
 
 // routeFields are the fields that tenants may set in a route.

@@ -80,6 +80,11 @@ func (e *examination) describeMisses(f *Finding, c cause.Count) (what string, mi
 		return "miss, because each of the many values of the header " + subject + " selects another variant", minCost
 	case cause.ImpliedVariant:
 		return "miss, because each value of the header " + subject + " gets its own copy of a response", describeImpliedVariants(f, subject)
+	case cause.MissingParts:
+		f.Code = "missing-parts"
+		f.Evidence = []string{"Each instance fetches a large file once for itself, and again after its disk has evicted the parts.", e.mostMissed()}
+		f.Advice = "If status shows that the disk is full, raise disk.max-bytes."
+		return "find the entry of a large file, but not all of its parts on the instance's disk", mostShare
 	case cause.Unfilled:
 		f.Code = "unfilled"
 		return "find no entry, and nothing fills it", mostShare

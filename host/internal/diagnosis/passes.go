@@ -21,10 +21,10 @@ func (e *examination) describePass(f *Finding, name string) (mayBeIntended bool)
 		f.Evidence = []string{meaning, e.mostMissed()}
 		switch reason {
 		case httploader.ReasonTooLarge:
-			f.Evidence[0] = "The response is larger than " + e.setting("limits.max-value-bytes") + "."
-			f.Advice = "If that size is intended, raise limits.max-value-bytes (--max-size). It applies to all namespaces."
+			f.Evidence[0] = "The response is larger than " + e.setting("limits.max-value-bytes") + ", and the disk does not take it."
+			f.Advice = "If that size is intended, set or raise disk.max-bytes, or raise limits.max-value-bytes (--max-size). Both apply to all namespaces."
 		case httploader.ReasonURLTooLong, httploader.ReasonTooSlow, httploader.ReasonBufferLimit, httploader.ReasonHeadersTooLarge,
-			httploader.ReasonInvalidHeaders, httploader.ReasonVary, httploader.ReasonTooManyVariants:
+			httploader.ReasonInvalidHeaders, httploader.ReasonVary, httploader.ReasonTooManyVariants, httploader.ReasonDiskFailure:
 			f.Advice = remedy
 		case httploader.ReasonNoLifetime:
 			f.Advice = "Have the origin send Cache-Control: max-age with the successful responses that may be shared."

@@ -11,11 +11,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cocache/cocache/host/internal/instance/disk"
 	"github.com/cocache/cocache/host/internal/instance/memory"
 	"github.com/cocache/cocache/host/internal/region"
 	"github.com/cocache/cocache/host/internal/region/mirror"
 	"github.com/cocache/cocache/host/telemetry/figures"
 	"github.com/cocache/cocache/host/telemetry/metrics"
+	"github.com/cocache/cocache/internal/bodystore"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/runtime/l2"
 	"github.com/cocache/cocache/runtime/regionlog"
@@ -133,6 +135,7 @@ func withEveryMetric(t *testing.T) *metrics.Metrics {
 	m.Register(memory.BudgetMetrics(l2.NewBudget(1), buffers.New(1).Usage))
 	m.Register(memory.WatchBuffers(buffers.New(1), slog.Default()))
 	registerIncidentMetrics(m)
+	m.Register(diskWithAFile(t))
 	m.Replication(func() []metrics.Replication { return []metrics.Replication{{Database: "main"}} })
 	m.Register(region.Metrics(func() (regionlog.LogStats, []region.PeerStatus) {
 		return regionlog.LogStats{}, []region.PeerStatus{{Name: "us"}}
@@ -140,4 +143,15 @@ func withEveryMetric(t *testing.T) *metrics.Metrics {
 	m.Register(mirror.Metrics(func(context.Context) []mirror.Follower { return []mirror.Follower{{Name: "us"}} }))
 	m.LogLines(func() uint64 { return 0 })
 	return m
+}
+
+func diskWithAFile(t *testing.T) disk.Disk {
+	store := bodystore.Open(bodystore.Options{Dir: t.TempDir(), MaxBytes: bodystore.MinBytes})
+	t.Cleanup(func() { _ = store.Close() })
+	body := store.Namespace("shop", "files").Parts(bodystore.NewID("/"))
+	defer body.Close()
+	if err := body.Put(0, []byte("part"), false); err != nil {
+		t.Fatal(err)
+	}
+	return disk.Disk{Store: store}
 }

@@ -106,6 +106,24 @@ func TestPathnameIsJoinedOnce(t *testing.T) {
 	}
 }
 
+// Each conversion of a text that is not ASCII allocates a copy.
+func TestLongParameterIsConvertedOnce(t *testing.T) {
+	allocatedBytes := func(rounds string) uint64 {
+		call := freshCall(t, `load() {
+			const params = new URLSearchParams({ a: "é".repeat(20000), b: "ö".repeat(20000) })
+			for (let i = 0; i < `+rounds+`; i++) params.get("a").length + params.get("b").length
+			return 1 }`)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		call()
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	if once, often := allocatedBytes("1"), allocatedBytes("200"); often > 2*once {
+		t.Errorf("%d bytes for 200 rounds, want at most twice the %d for one", often, once)
+	}
+}
+
 func TestFetchedHeadersInstallLittle(t *testing.T) {
 	allocations := func(member string) float64 {
 		return testing.AllocsPerRun(3, freshCall(t, `async load() { return (await fetch("http://origin.test/")).`+member+` }`))

@@ -44,6 +44,12 @@ func hideNameHelper(tree *ast.Program, code string) {
 				calls = append(calls, int(call.Idx0())-1) // the walk may not reach it any more
 			}
 		}
+		if class, name := namedClass(node); class != nil {
+			if call := namingCall(helper, class, name); call != nil {
+				class.Body = class.Body[1:]
+				calls = append(calls, int(call.Idx0())-1)
+			}
+		}
 		return true
 	})
 	slices.Sort(calls)
@@ -98,6 +104,45 @@ func namedValue(node any) (value *ast.Expression, variable string) {
 		return &n.Expression, ""
 	}
 	return nil, ""
+}
+
+// namedClass returns the class to which node gives a name by the language's rules, or nil.
+func namedClass(node any) (_ *ast.ClassLiteral, name string) {
+	switch n := node.(type) {
+	case *ast.ClassLiteral:
+		if n.Name != nil {
+			return n, n.Name.Name.String()
+		}
+	case *ast.Binding:
+		if class, ok := n.Initializer.(*ast.ClassLiteral); ok && class.Name == nil {
+			return class, identifierOf(n.Target)
+		}
+	}
+	return nil, ""
+}
+
+// namingCall returns the call if the class begins with static { __name(this, name) }, and otherwise nil.
+func namingCall(helper string, class *ast.ClassLiteral, name string) *ast.CallExpression {
+	if len(class.Body) == 0 {
+		return nil
+	}
+	static, ok := class.Body[0].(*ast.ClassStaticBlock)
+	if !ok || len(static.Block.List) != 1 {
+		return nil
+	}
+	statement, ok := static.Block.List[0].(*ast.ExpressionStatement)
+	if !ok {
+		return nil
+	}
+	call := callOf(helper, statement.Expression)
+	if call == nil {
+		return nil
+	}
+	_, isThis := call.ArgumentList[0].(*ast.ThisExpression)
+	if kept, ok := call.ArgumentList[1].(*ast.StringLiteral); !isThis || !ok || kept.Value.String() != name {
+		return nil
+	}
+	return call
 }
 
 func sourceText(node any) *string {

@@ -24,6 +24,7 @@ const (
 
 	Variant        Cause = "variant"         // a request header with many values selects the response
 	ImpliedVariant Cause = "implied-variant" // a header selects another copy only because the lifetime is guessed
+	MissingParts   Cause = "missing-parts"   // the entry was there, but the disk lacked parts of its body
 	Unfilled       Cause = "unfilled"        // nothing could be loaded
 	Reloaded       Cause = "reloaded"        // the reader has asked for that
 	Stale          Cause = "stale"           // a setting gave the reader an old value

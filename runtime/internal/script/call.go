@@ -72,8 +72,29 @@ func Eval(ctx context.Context, client *transport.Client, call Call) ([]string, e
 // parser decodes the result of a call.
 type parser[R any] func(*transport.Conn, Call, rueidis.RedisResult) (R, error)
 
-// send sends large calls through temporary keys, and again without those if Redis refuses that.
+// send leaves out the calls whose entries are too large for the server.
 func send[R any](ctx context.Context, conn *transport.Conn, calls []Call, parse parser[R], trailer *Trailer) ([]R, []error) {
+	if !slices.ContainsFunc(calls, func(c Call) bool { return len(c.draft) > transport.LowestStringLimit }) {
+		return sendStaged(ctx, conn, calls, parse, trailer)
+	}
+	results, errs := make([]R, len(calls)), make([]error, len(calls))
+	var fitting []int
+	for i, c := range calls {
+		if errs[i] = conn.CheckStringSize(ctx, len(c.draft)); errs[i] == nil {
+			fitting = append(fitting, i)
+		}
+	}
+	transport.RunSubset(calls, fitting, results, errs, func(calls []Call) ([]R, []error) {
+		return sendStaged(ctx, conn, calls, parse, trailer)
+	})
+	for _, i := range fitting {
+		conn.SuspectStringSize(len(calls[i].draft), errs[i])
+	}
+	return results, errs
+}
+
+// sendStaged sends large calls through temporary keys, and again without those if Redis refuses that.
+func sendStaged[R any](ctx context.Context, conn *transport.Conn, calls []Call, parse parser[R], trailer *Trailer) ([]R, []error) {
 	if conn.Cluster {
 		trailer = nil
 	}

@@ -100,6 +100,8 @@ func ClassOf(err error) Class {
 		return Class{Kind: Unavailable, NotSent: true, Outage: true}
 	case errors.Is(err, ErrLate):
 		return Class{Kind: Late}
+	case errors.As(err, new(stringLimitError)): // the server has said that it would reject the command
+		return Class{Kind: Other, Replied: true}
 	}
 	return classifyNetwork(err)
 }
@@ -145,6 +147,9 @@ func classifyNetwork(err error) Class {
 func Describe(err error) string {
 	if errors.As(err, new(evictionError)) {
 		return "the Redis maxmemory-policy can evict store data"
+	}
+	if tooLarge, ok := errors.AsType[stringLimitError](err); ok {
+		return tooLarge.Error()
 	}
 	if refused, ok := errors.AsType[commandError](err); ok {
 		return "cocache needs the command " + refused.Command + " in scripts, but " + Describe(refused.Err)

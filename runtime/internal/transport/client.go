@@ -84,6 +84,9 @@ type Client struct {
 
 	stagingPausedAt atomic.Pointer[time.Time] // see PauseStaging
 
+	stringLimit    atomic.Pointer[stringLimit] // see CheckStringSize
+	stringLimitLog sync.Once                   // see SuspectStringSize
+
 	mu     sync.Mutex // orders tasks.Go before cancel
 	tasks  sync.WaitGroup
 	ctx    context.Context

@@ -29,6 +29,9 @@ func TestFleet(t *testing.T) {
 		{"deployments without recorded names", "standalone", unrecordedNamesKeepDeployments},
 		{"purge after removal", "standalone cluster embedded", purgeAfterRemoval},
 		{"purge while served", "standalone", purgeWhileServed},
+		{"purge of large responses", "standalone", purgeOfLargeResponses},
+		{"large responses of deleted tenants", "standalone", largeResponsesOfDeletedTenants},
+		{"large responses of the embedded store", "embedded", largeResponsesEndWithTheEmbeddedStore},
 		{"purge needs the right token and name", "embedded", purgeRefusals},
 	} {
 		for mode := range strings.FieldsSeq(c.modes) {

@@ -26,7 +26,9 @@ namespaces: { unlimited: { codec: raw } }
 // testMaxMemory has a cache grow to twice what Redis can hold. In a cluster it is a tenant's, and stays far below
 // its quota. Otherwise it is the configuration's, and has none.
 func testMaxMemory(t *testing.T, binary, mode string) {
-	const room, valueBytes = 24 << 20, 48 << 10
+	// With its header, a value fills one of the allocator's blocks of 48 KiB. A larger one would take 56 KiB, so that
+	// a seventh of the room held no values.
+	const room, valueBytes = 24 << 20, 47 << 10
 	backend := servicetest.StartBackend(t, mode)
 	for _, server := range backend.Servers {
 		server.Do(t, "CONFIG", "SET", "maxmemory", fmt.Sprint(3<<20+room/len(backend.Servers))) // an empty server takes up to 3 MiB

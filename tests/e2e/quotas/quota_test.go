@@ -48,7 +48,7 @@ func (f *fleet) flood(t *testing.T, format, body string, headers ...string) (suc
 	return succeeded
 }
 
-// checkOvershoot compares a namespace's data with the bound in docs/reference/storage-quotas.md. entries is the number
+// checkOvershoot compares a namespace's data with the bound in docs/reference/resources.md. entries is the number
 // of values that clients could store or read back.
 func (f *fleet) checkOvershoot(t *testing.T, namespace string, entries int) {
 	t.Helper()

@@ -43,7 +43,7 @@ namespaces:
       local: { enabled: true, max-age: 1m, degraded-max-age: 1s, max-bytes: 1MiB, max-entries: 100 },
       loads: { batch-keys: 10, batch-window: 1ms, circuit-breaker: { failures: 5, cooldown: 1s }, max-backoff: 1s,
         max-concurrent: 10, max-queued: 10, queue-wait: 1s, soft-timeout: 5s, timeout: 10s },
-      loader: { http: { origin: $origin, h2c: false, default-ttl: 1m, keep: 1m, pass-ttl: 1s } } }`, nil},
+      loader: { http: { origin: $origin, h2c: false, default-ttl: 1m, keep: 1m, pass-ttl: 1s, follow-redirects: ["$origin"] } } }`, nil},
 	{"stores", `
 namespaces:
   a: { type: set-store, max-set-members: 10 }

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/internal/wait"
+	"github.com/cocache/cocache/tests/support/fileorigin"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // client takes memory until ctx ends.
@@ -50,6 +52,10 @@ func startOrigin(t *testing.T) (url string) {
 			_, err = w.Write(piece)
 		}
 	})
+	for kind, file := range map[string]*fileorigin.File{"resumable": {}, "chunked": {NoLength: true}} {
+		file.Change(64 * mebibyte)
+		mux.Handle("/"+kind+"/", file)
+	}
 	origin := httptest.NewUnstartedServer(mux)
 	origin.Config.Protocols = withH2C(true)
 	origin.Start()
@@ -129,6 +135,27 @@ func sendLargeStreams(ctx context.Context, _ *testing.T, s *service) {
 
 func stallDownloads(ctx context.Context, _ *testing.T, s *service) {
 	hold(ctx, s.Process().Proxy, 150, func(i int) string { return fmt.Sprintf("GET /videos/%d HTTP/1.1\r\nHost: localhost\r\n\r\n", i) })
+}
+
+// stallCachedDownloads begins more downloads than the disk has room for, and each of them could fill its window in memory.
+// Each kind of file has its own tenant, because a few bodies without a length take all of one tenant's buffers.
+func stallCachedDownloads(ctx context.Context, _ *testing.T, s *service) {
+	folder := s.newKey("run")
+	hold(ctx, s.Process().Proxy, 150, func(i int) string {
+		return fmt.Sprintf("GET /%s/%s/%d HTTP/1.1\r\nHost: localhost\r\n\r\n", []string{"resumable", "chunked"}[i%2], folder, i)
+	})
+}
+
+// expectFilesOnDisk shows that the downloads of the other clients are not merely forwarded.
+func expectFilesOnDisk(ctx context.Context, t *testing.T, s *service) {
+	var most float64
+	for wait.Sleep(ctx, 200*time.Millisecond) {
+		most = max(most, servicetest.Sum(t, s.Send("GET /metrics", "").Body, "cocache_disk_used_bytes"))
+	}
+	t.Logf("the disk has had up to %.0f MiB", most/mebibyte)
+	if most == 0 {
+		t.Error("no download has reached the disk")
+	}
 }
 
 // send is for a request that may be refused for lack of memory, or be cut off while it is still being sent.

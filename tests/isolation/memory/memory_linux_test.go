@@ -69,6 +69,7 @@ var workloads = []workload{
 	{name: "large uploads", clients: []client{sendUploads}},
 	{name: "large commands", clients: []client{sendLargeCommands}},
 	{name: "stalled downloads", clients: []client{stallDownloads}},
+	{name: "stalled downloads to the disk", clients: []client{stallCachedDownloads, expectFilesOnDisk}, limits: []int64{small}},
 	{name: "long errors", clients: []client{causeLongErrors}},
 	{name: "many tags", clients: []client{checkManyTags}},
 	{name: "a large set", clients: []client{askLargeSet}},
@@ -331,20 +332,22 @@ func TestUncountedMemoryOfWaitingRequests(t *testing.T) {
 	s := startService(t, servicetest.Build(t, "-overlay", servicetest.WriteFile(t, t.TempDir(), "overlay.json", overlay)), small, buildCode(t))
 	s.run(t, "2,000 requests", func(t *testing.T) {
 		key := s.newKey(fmt.Sprint("1-", attackTime.Milliseconds()))
-		var waited atomic.Int64
+		var waited, late atomic.Int64
 		s.attack(t, workload{clients: []client{func(ctx context.Context, t *testing.T, s *service) {
 			together(2000, func(int) {
-				switch status, body := s.read(ctx, "operator", "module0", key); {
+				switch status, body, silence := s.readOnNewConnection(ctx, "module0", key); {
 				case status == http.StatusOK, status == 0 && ctx.Err() != nil:
 					waited.Add(1)
+				case status == 0 && silence >= allowedSilence:
+					late.Add(1)
 				case !strings.Contains(body, "memory limit"):
 					t.Errorf("a request gets %d %s", status, body)
 				}
 			})
 		}}})
-		t.Logf("%d requests have waited, and the others were refused", waited.Load())
-		if waited.Load() < 100 {
-			t.Error("too few requests have waited")
+		t.Logf("%d requests have waited, %d were sent too late, and the others were refused", waited.Load(), late.Load())
+		if waited.Load() < 100 || late.Load() > 500 {
+			t.Error("too few requests have waited, or too many were late")
 		}
 		if log := s.Process().Log(); !strings.Contains(log, "memory is short") {
 			t.Error("the requests have not filled the memory")

@@ -1,9 +1,11 @@
 package memory
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -71,13 +73,20 @@ listen:
   resp: { address: "${RESP}" }
 redis: { addresses: %[1]q, command-timeout: 30s }
 deploy: { key: the-key-of-this-instance, dir: state }
+disk: { dir: bodies, max-bytes: 512MiB }
 shutdown: { delay: 0s }
 auth: { tokens: { operator: { sha256: $digest(operator), scopes: [admin, read, write, deploy], namespaces: "*" } } }
 tenants: { plans: { basic: {}, large: { isolation: process, defaults: { loader: { limits: { max-memory: 2GiB } } } } } }
-routes: [{ path: /site/, namespace: site }, { path: /videos/, namespace: videos }]
+routes:
+  - { path: /site/, namespace: site }
+  - { path: /videos/, namespace: videos }
+  - { path: /resumable/, namespace: resumable }
+  - { path: /chunked/, namespace: chunked }
 namespaces:
   site: { tenant: site, loader: { http: { origin: %[2]q } } }
   videos: { tenant: videos, loader: { http: { origin: %[2]q, h2c: true } } }
+  resumable: { tenant: resumable, loader: { http: { origin: %[2]q } } }
+  chunked: { tenant: chunked, loader: { http: { origin: %[2]q } } }
   uploads: { tenant: uploader, ttl: 1h, codec: string }
   tagged: { tenant: tagger, ttl: 1h, codec: string, tags: true }
   members: { tenant: collector, type: set-store }
@@ -265,7 +274,29 @@ func (s *service) read(ctx context.Context, token, namespace, key string, cacheC
 	}
 	request.Header.Set("Authorization", "Bearer "+token)
 	request.Header["Cache-Control"] = cacheControl
-	response, err := s.Transport.RoundTrip(request)
+	return statusAndBody(s.Transport.RoundTrip(request))
+}
+
+// allowedSilence is how long a new connection may send nothing while memory is short, as the manual says.
+const allowedSilence = 200 * time.Millisecond
+
+// readOnNewConnection is read for the operator. silence is how long this process took to connect and send, which can
+// exceed allowedSilence on a busy machine.
+func (s *service) readOnNewConnection(ctx context.Context, namespace, key string) (status int, body string, silence time.Duration) {
+	began := time.Now()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.Process().HTTP)
+	if err != nil {
+		return 0, err.Error(), 0
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	// If the write fails, so does the read.
+	_, _ = fmt.Fprintf(conn, "GET /v1/namespaces/%s/keys/%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer operator\r\n\r\n", namespace, key)
+	silence = time.Since(began)
+	status, body = statusAndBody(http.ReadResponse(bufio.NewReader(conn), nil))
+	return status, body, silence
+}
+
+func statusAndBody(response *http.Response, err error) (status int, body string) {
 	if err != nil {
 		return 0, err.Error()
 	}

@@ -49,9 +49,7 @@ const callsHeading = `## Calls
 
 Time is the longest call, and memory is the host's peak growth. If a busy machine required several attempts, the best is shown.
 
-| loader | ended with | time | memory |
-|---|---|---|---|
-`
+` + outcomeColumns
 
 func callers() []hostile {
 	return withSharedVariants(slices.Concat(modules(), scripts(), intlScripts(), programs()))
@@ -71,7 +69,7 @@ func tryCalls(t *testing.T, b *table) {
 				t.Errorf("at best calls took %v and the host %s, want %v and %s at most",
 					best.slowest(), units.SizeText(best.Grown), allowed, units.SizeText(maxMemory+room))
 			}
-			return fmt.Sprintf("%s | %s | %d MiB", best.Calls[0].End, ms(best.slowest()), best.Grown>>20)
+			return b.ended(best.Calls[0].End, best.slowest(), best.Grown)
 		})
 	}
 }

@@ -2,7 +2,6 @@ package sandbox
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -15,9 +14,7 @@ import (
 
 const openingsHeading = `## Openings
 
-| loader | ended with | time | memory |
-|---|---|---|---|
-`
+` + outcomeColumns
 
 func openers() []hostile {
 	return withSharedVariants(slices.Concat(starters(), bombs(), topLevels(), broken()))
@@ -64,7 +61,7 @@ func tryOpenings(t *testing.T, b *table) {
 				report = inHost[openingReport](t, "openings", h.name, h.within)
 			}
 			h.judgeOpening(t, &report)
-			return fmt.Sprintf("%s | %s | %d MiB", report.End, ms(report.Took), report.Grown>>20)
+			return b.ended(report.End, report.Took, report.Grown)
 		})
 	}
 }

@@ -8,7 +8,7 @@
 // a word of the cluster's own.
 //
 //	./tests/run only ./tests/protocol/cluster    some troubles
-//	./tests/run cluster                          all of them; writes RESULTS.md
+//	./tests/run cluster                          all of them
 package cluster
 
 import (
@@ -18,7 +18,6 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -31,9 +30,8 @@ import (
 )
 
 var (
-	all   = flag.Bool("all", false, "every trouble, not only the quick ones")
-	only  = flag.String("only", "", "the troubles whose name has this in it")
-	write = flag.String("write", "", "file to write the results to")
+	all  = flag.Bool("all", false, "every trouble, not only the quick ones")
+	only = flag.String("only", "", "the troubles whose name has this in it")
 )
 
 // binary is what TestMain built.
@@ -59,12 +57,7 @@ func buildAndRun(m *testing.M) int {
 	return m.Run()
 }
 
-const heading = `# Results
-
-%s; %d cores, shared with other work; %s, %s/%s; %s, instances and clients on the same cores. The command:
-
-    ./tests/run cluster
-
+const heading = `%s, instances and clients run on the same cores.
 %d instances with a heartbeat of 1 s use three primaries with one replica each and a node timeout of 1 s; %d clients. A
 request is affected if it fails, is queued for retry or bypasses Redis. Recovery is the time until the last affected request, counted
 from the start of the failure, or from its end if it has a duration. Recovery may take %v, and an answer may be
@@ -83,20 +76,13 @@ const soonEnough = 5 * time.Second
 
 func TestTroubles(t *testing.T) {
 	page := &strings.Builder{}
-	fmt.Fprintf(page, heading, time.Now().Format(time.DateOnly), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-		redistest.Version(t), instances, clients, soonEnough, bound)
+	fmt.Fprintf(page, heading, redistest.Version(t), instances, clients, soonEnough, bound)
 	for _, broadcast := range []string{"pubsub", "sharded"} {
 		fmt.Fprintf(page, tableHeading, broadcast)
 		t.Run(broadcast+"/servers", func(t *testing.T) { bringAll(t, setup{broadcast: broadcast}, ofServers, page) })
 		t.Run(broadcast+"/network", func(t *testing.T) { bringAll(t, setup{broadcast: broadcast, relayed: true}, ofNetwork, page) })
 	}
 	t.Log("\n", page)
-	if *write == "" {
-		return
-	}
-	if err := os.WriteFile(*write, []byte(page.String()), 0o644); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // bringAll brings the chosen troubles over one world, and writes a row for each.

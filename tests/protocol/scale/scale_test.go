@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"math"
 	"net"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -27,7 +26,7 @@ import (
 	"github.com/cocache/cocache/tests/support/wire"
 )
 
-var write = flag.String("write", "", "file to write the results to, of more sizes")
+var all = flag.Bool("all", false, "also measure larger fleets")
 
 const heartbeat = 5 * time.Second
 
@@ -107,7 +106,7 @@ func (f *fleet) measure(during time.Duration, do func()) cost {
 // is brought to all, and the announcements after it.
 func TestCost(t *testing.T) {
 	sizes := [][2]int{{2, 1}, {10, 5}}
-	if *write != "" {
+	if *all {
 		sizes = [][2]int{{2, 1}, {2, 50}, {10, 1}, {10, 20}, {40, 1}, {40, 5}}
 	}
 	page := &strings.Builder{}
@@ -120,19 +119,9 @@ func TestCost(t *testing.T) {
 		})
 	}
 	t.Log("\n" + page.String())
-	if *write != "" {
-		if err := os.WriteFile(*write, []byte(page.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
 
-const head = `# Results
-
-The load that instances put on one Redis, counted in virtual time on the embedded server. The command:
-
-    go test ./tests/protocol/scale -write RESULTS.md
-
+const head = `The load that instances put on one Redis, counted in virtual time on the embedded server.
 All instances have the same namespaces, and a heartbeat of 5 s. A message is one delivery to one instance. Ten invalidations per
 second rotate through the instances and namespaces.
 

@@ -63,10 +63,10 @@ func TestChartRendersValidConfigurations(t *testing.T) {
 	want := map[string]map[string]int{
 		"default": {
 			"kind: Service\n": 5, "kind: PodDisruptionBudget": 1, "kind: PersistentVolumeClaim": 1, "kind: PodMonitor": 0,
-			"tenant-api: true": 1, "terminationGracePeriodSeconds: 45": 1, "topologyKey:": 1, "cert-file:": 0,
+			"tenant-api: true": 1, "terminationGracePeriodSeconds: 45": 1, "topologyKey:": 1, "cert-file:": 0, "disk:": 0,
 		},
-		"smallest": {"kind: Service\n": 3, "kind: PodDisruptionBudget": 0, "kind: PersistentVolumeClaim": 0, "tenant-api: false": 1, "topologyKey:": 0},
-		"fullest":  {"kind: PodMonitor": 1, "scheme: https": 1, "scheme: HTTPS": 2, "cert-file:": 4, "client-ca-file:": 1, "terminationGracePeriodSeconds: 90": 1},
+		"smallest": {"kind: Service\n": 3, "kind: PodDisruptionBudget": 0, "kind: PersistentVolumeClaim": 0, "tenant-api: false": 1, "topologyKey:": 0, "max-bytes: 256MiB": 1},
+		"fullest":  {"kind: PersistentVolumeClaim": 2, "max-bytes: 500GiB": 1, "/var/cache/cocache": 2, "kind: PodMonitor": 1, "scheme: https": 1, "scheme: HTTPS": 2, "cert-file:": 4, "client-ca-file:": 1, "terminationGracePeriodSeconds: 90": 1},
 		"guide":    {"type: LoadBalancer": 2, "externalTrafficPolicy: Local": 2, "cert-file:": 2, "{tenant}.localhost": 0, "max-bytes: 32MiB": 2},
 	}
 	for name, values := range valueFiles(t) {

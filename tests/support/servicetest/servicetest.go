@@ -132,12 +132,28 @@ func (p *Process) AwaitReady(t testing.TB) {
 	})
 }
 
+var stateHomes sync.Map // of directories, by the name of their test
+
+// stateHome keeps instances out of the user's home directory. Those of one test and its subtests share it, so that
+// a restart finds its files.
+func stateHome(t testing.TB) string {
+	for name := t.Name(); name != "."; name = filepath.Dir(name) {
+		if dir, ok := stateHomes.Load(name); ok {
+			return dir.(string)
+		}
+	}
+	dir, _ := stateHomes.LoadOrStore(t.Name(), t.TempDir())
+	t.Cleanup(func() { stateHomes.Delete(t.Name()) })
+	return dir.(string)
+}
+
 // Launch is [Shell.Start] without waiting until the instance listens or is ready.
 func (s Shell) Launch(t testing.TB, binary, config string) *Process {
 	t.Helper()
 	service := freeAddresses(t)
 	exited := make(chan struct{})
 	p := &Process{Service: service, exited: exited}
+	s.Env = append([]string{"XDG_STATE_HOME=" + stateHome(t)}, s.Env...)
 	cmd := s.command(binary, config)
 	cmd.Env = append(cmd.Env, "HTTP="+service.HTTP, "RESP="+service.RESP, "ADMIN="+service.Admin, "PROXY="+service.Proxy)
 	cmd.Stderr = &p.log

@@ -46,6 +46,20 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- $policy }}
 {{- end }}
 
+{{/* An item of volumeClaimTemplates, from its name, size and storageClass. */}}
+{{- define "cocache.claim" -}}
+- apiVersion: v1
+  kind: PersistentVolumeClaim
+  metadata: { name: {{ .name }} }
+  spec:
+    accessModes: [ReadWriteOnce]
+    {{- with .storageClass }}
+    storageClassName: {{ quote . }}
+    {{- end }}
+    resources:
+      requests: { storage: {{ .size | quote }} }
+{{- end }}
+
 {{/* The values of the enabled listeners, by name. */}}
 {{- define "cocache.listeners" -}}
 {{- range $name, $listener := .Values.listeners }}
@@ -81,7 +95,15 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{/* The service's configuration: config.yaml, then the value "config", then what the chart owns, then "configText". */}}
 {{- define "cocache.config" -}}
 {{- include "cocache.checkConfig" (.Values.config | default dict) }}
-{{- $config := mergeOverwrite (.Files.Get "config.yaml" | fromYaml) (deepCopy (.Values.config | default dict)) }}
+{{- $defaults := .Files.Get "config.yaml" | fromYaml }}
+{{- with (.Values.disk).size }}
+{{- $_ := set $defaults "disk" (dict "dir" "/var/cache/cocache" "max-bytes" (printf "%sB" .)) }}
+{{- end }}
+{{- if not (or .Values.persistence.enabled (.Values.disk).size (.Values.config).disk) }}
+{{- /* An emptyDir shows the node's free space, but not the limit on ephemeral storage at which the pod is evicted. */}}
+{{- $_ := set $defaults "disk" (dict "max-bytes" "256MiB") }}
+{{- end }}
+{{- $config := mergeOverwrite $defaults (deepCopy (.Values.config | default dict)) }}
 {{- include "cocache.removeNulls" $config }}
 {{- range $name, $listener := .Values.listeners }}
 {{- if not (dig "enabled" true $listener) }}

@@ -90,6 +90,9 @@ spec:
           volumeMounts:
             - { name: config, mountPath: /etc/cocache, readOnly: true }
             - { name: state, mountPath: /var/lib/cocache }
+            {{- if (.Values.disk).size }}
+            - { name: disk, mountPath: /var/cache/cocache }
+            {{- end }}
             - { name: tmp, mountPath: /tmp } # sockets of process plug-ins; uploads that are being compiled
             {{- range $name, $listener := $listeners }}
             {{- if $listener.tlsSecret }}
@@ -118,16 +121,12 @@ spec:
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-  {{- if .Values.persistence.enabled }}
+  {{- if or .Values.persistence.enabled (.Values.disk).size }}
   volumeClaimTemplates:
-    - apiVersion: v1
-      kind: PersistentVolumeClaim
-      metadata: { name: state }
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources:
-          requests: { storage: {{ .Values.persistence.size | quote }} }
+    {{- if .Values.persistence.enabled }}
+    {{- include "cocache.claim" (merge (dict "name" "state") .Values.persistence) | nindent 4 }}
+    {{- end }}
+    {{- if (.Values.disk).size }}
+    {{- include "cocache.claim" (merge (dict "name" "disk") .Values.disk) | nindent 4 }}
+    {{- end }}
   {{- end }}

@@ -40,6 +40,17 @@ func CacheStatus(found cache.Lookup) string {
 	}
 }
 
+// DiskStatus is CacheStatus for a descriptor whose body is on the disk.
+func DiskStatus(found cache.Lookup) string {
+	switch {
+	case found.Source == cache.FromL2:
+		return hit("cocache-disk", found.LocalTTL, localDetail(found))
+	case found.Source == cache.FromL1 && !found.Waited:
+		return hit("cocache-disk", found.TTL, "")
+	}
+	return "cocache-disk; hit, " + CacheStatus(found)
+}
+
 // expiredStatus describes a value that is served after its expiry. Its ttl is rounded away
 // from zero, so that it is always negative, and every detail starts with "stale".
 func expiredStatus(found cache.Lookup) string {

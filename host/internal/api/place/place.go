@@ -26,6 +26,8 @@ type Place interface {
 	Unacknowledged() int64
 	// LimitBuffering keeps the kernel from copying megabytes that the client has not asked for.
 	LimitBuffering()
+	// UnlimitBuffering undoes that. The caller must count the kernel's buffer.
+	UnlimitBuffering()
 	// SlowDown delays the next large reads, after a request was refused for lack of memory.
 	SlowDown()
 	// AnonymousShare returns the share of the memory for what has neither a token nor a route.
@@ -59,5 +61,6 @@ func (none) Leave()                        {}
 func (none) Acknowledged() int64           { return 0 }
 func (none) Unacknowledged() int64         { return 0 }
 func (none) LimitBuffering()               {}
+func (none) UnlimitBuffering()             {}
 func (none) SlowDown()                     {}
 func (none) AnonymousShare() loadmem.Share { return loadmem.Share{} }

@@ -49,6 +49,13 @@ func (n *Names) Purge(ctx context.Context, name string) (Report, error) {
 	if err := n.purger.Redis.Namespace(name, entry.NewNodeID()).TellReset(ctx); err != nil {
 		return report, err
 	}
+	hadBodies, err := n.purgeBodies(ctx, name) // last, so that no entry leads to a body that it has spared
+	if hadBodies {
+		report.Directories++
+	}
+	if err != nil {
+		return report, err
+	}
 	if len(running) > 0 {
 		return report, &RunningError{running}
 	}

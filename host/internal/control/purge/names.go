@@ -70,6 +70,8 @@ type Names struct {
 	listDue   bool               // guarded by mu; the list in Redis must be written
 	lastPurge string             // guarded by mu; the value of records.LastPurge that the disk is up to date with
 	purging   int                // guarded by mu; the purges that are running on this instance
+
+	lastBodyPurge string // guarded by mu; like lastPurge, for records.LastBodyPurge
 }
 
 // arrival is a namespace that this instance did not have a moment ago.
@@ -299,7 +301,7 @@ func (n *Names) catchUp(ctx context.Context) {
 		n.saveMarks()
 	}
 	n.writeList(ctx)
-	if err = errors.Join(err, n.followPurges(ctx)); err != nil && !errors.As(err, new(*l1.Error)) && ctx.Err() == nil && n.failures.Due() {
+	if err = errors.Join(err, n.followPurges(ctx), n.followBodyPurges(ctx)); err != nil && !errors.As(err, new(*l1.Error)) && ctx.Err() == nil && n.failures.Due() {
 		n.log.Warn("failed to clean up after a removed namespace; retrying", "error", err)
 	}
 }

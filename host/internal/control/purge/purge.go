@@ -25,6 +25,7 @@ import (
 	"github.com/cocache/cocache/host/internal/namespaces/directory"
 	"github.com/cocache/cocache/host/internal/nsname"
 	"github.com/cocache/cocache/host/internal/tenants/tenantlog"
+	"github.com/cocache/cocache/internal/bodystore"
 	"github.com/cocache/cocache/runtime/l1"
 )
 
@@ -62,6 +63,7 @@ type Options struct {
 	Deployments *deploy.Manager
 	// CompiledDir has a subdirectory of compiled uploads per storage name. It may be "".
 	CompiledDir string
+	Disk        *bodystore.Store // may be nil
 }
 
 // Purger deletes data by storage name. It is safe for concurrent use.
@@ -210,7 +212,8 @@ func deleteByName(ctx context.Context, redis *l1.Client, namespace string, delet
 }
 
 // PurgeLocal deletes what this instance holds of the selected namespaces: their deployed and
-// compiled code on its disk, and their unwritten log entries. It returns the number of directories.
+// compiled code on its disk, their unwritten log entries, and a tenant's large responses. It returns the
+// number of directories. A namespace of a configuration file may keep serving; see bodies.go.
 func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 	p.Logs.Discard(s.has)
 	directories, deployedErr := p.Deployments.RemoveCopies(records.Dir(p.deploySettings()), s.has)
@@ -222,14 +225,17 @@ func (p *Purger) PurgeLocal(s Selection) (directories int, err error) {
 			directories++
 		}
 	}
-	return directories, errors.Join(deployedErr, err)
+	bodies, bodiesErr := p.Disk.Remove(func(name string) bool { return s.has(name) && belongsToTenant(name) })
+	return directories + bodies, errors.Join(deployedErr, err, bodiesErr)
 }
+
+func belongsToTenant(name string) bool { return nsname.Parse(name).ID != "" }
 
 // LocalNames returns the storage names of the tenants' namespaces that have files on this instance's disk.
 func (p *Purger) LocalNames() []string {
-	ofTenant := func(name string) bool { return nsname.Parse(name).ID != "" }
-	compiled, _ := p.compiled(ofTenant) // tried again at the next start
-	return append(deploy.Copies(records.Dir(p.deploySettings()), ofTenant), compiled...)
+	compiled, _ := p.compiled(belongsToTenant) // tried again at the next start
+	bodies := slices.DeleteFunc(p.Disk.Names(), func(name string) bool { return !belongsToTenant(name) })
+	return slices.Concat(deploy.Copies(records.Dir(p.deploySettings()), belongsToTenant), compiled, bodies)
 }
 
 // compiled returns the matching namespaces that have a directory of compiled code.

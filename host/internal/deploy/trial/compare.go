@@ -52,7 +52,8 @@ func (a Answer) document(codec policy.Codec) map[string]any {
 		delete(headers, "Date")
 	}
 	if a.Value != nil {
-		parts["value"] = verify.Comparable(codec, string(*a.Value))
+		isChecked := a.HTTP == nil // by load; a response may have any body
+		parts["value"] = verify.Comparable(codec, string(*a.Value), isChecked)
 	}
 	return parts
 }

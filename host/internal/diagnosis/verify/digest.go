@@ -53,7 +53,7 @@ func digestOf(codec policy.Codec, found cache.Lookup) digest {
 	}
 	defer AwaitDecoding(len(found.Value))()
 	d := digest{kind: found.Kind, status: response.Status}
-	switch value := Comparable(codec, found.Value).(type) {
+	switch value := Comparable(codec, found.Value, false).(type) {
 	case jsondiff.Text:
 		d.sum = value.Digest()
 	case opaque:
@@ -66,10 +66,11 @@ func digestOf(codec policy.Codec, found cache.Lookup) digest {
 type opaque string
 
 // Comparable returns a value in a form for jsondiff. That does not depend on the order of its objects'
-// members, which is random in some loaders' languages. It needs AwaitDecoding.
-func Comparable(format policy.Codec, value string) any {
+// members, which is random in some loaders' languages. isChecked means that the value has passed
+// codec.Check for that format. It needs AwaitDecoding.
+func Comparable(format policy.Codec, value string, isChecked bool) any {
 	switch {
-	case format == policy.JSON && len(value) <= maxDecodedJSON && codec.ValidJSONString(value):
+	case format == policy.JSON && len(value) <= maxDecodedJSON && (isChecked || codec.ValidJSONString(value)):
 		return jsondiff.Index(value)
 	case format == policy.Msgpack && len(value) <= maxDecodedMsgpack:
 		if sorted, err := sortMsgpack([]byte(value)); err == nil { // it may have an extension that we cannot decode

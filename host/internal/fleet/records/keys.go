@@ -66,6 +66,8 @@ var (
 	Checkpoint       = Kind{"!replication:{source}:{slot}", Service}
 	KnownNames       = Kind{"!namespaces", Service}
 	LastPurge        = Kind{"!purges", Service}
+	LastBodyPurge    = Kind{"!body-purges:v1", Service}
+	BodyPurgeTime    = Kind{"!body-purge:v1:{digest}", Service}
 	Instances        = Kind{"!instances", Service}
 	Members          = Kind{"!members", Service}
 	Configurations   = Kind{"!configurations", Service}
@@ -85,7 +87,7 @@ var (
 	// Kinds lists all of the above.
 	Kinds = []Kind{Entry, Tag, Prefixes, Generation, TransientCaches, SharedCaches, Sweeps, SweepsCopy, SweepLease, Deployments, Artifact, DeployReports, LoaderLog, Storage, Suspension,
 		RouteRules, RouteAudience, InvalidationLog, Usage, DeployChanged, DeployRecent, DeployInstances, DeployTombstone, TenantLog, TenantLogVersion, TenantReports, FinalUsage, DeletedTenants,
-		StorageScan, MemoryScan, MemoryCeiling, ScanCount, Checkpoint, KnownNames, LastPurge, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
+		StorageScan, MemoryScan, MemoryCeiling, ScanCount, Checkpoint, KnownNames, LastPurge, LastBodyPurge, BodyPurgeTime, Instances, Members, Configurations, Activity, History, KeySamples, RegionPeers, RegionCopies, RegionCopier, RegionLog, RegionSegments, RegionSummary, RegionCursor}
 )
 
 // Key returns the key with one value for each placeholder.

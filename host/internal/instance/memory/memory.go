@@ -1,5 +1,5 @@
 // Package memory owns the budgets that all namespaces of an instance share, and fits them and the Go runtime into the
-// memory limit. Package loadmem has the rule by which work waits, and docs/reference/memory.md states it for users.
+// memory limit. Package loadmem has the rule by which work waits, and docs/reference/resources.md states it for users.
 package memory
 
 import (
@@ -64,7 +64,7 @@ func (r Resources) Close() {
 func (r Resources) Run(ctx context.Context) {
 	var pacer sync.WaitGroup
 	defer pacer.Wait()
-	pacer.Go(func() { pace(ctx, r.Local.Used, r.process.usualGarbage) })
+	pacer.Go(func() { pace(ctx, r.Local.Used, func() int64 { return min(r.process.usualGarbage(), smallHeapGoal) }) })
 	for wait.Sleep(ctx, containerInterval) {
 		limit := currentLimit()
 		r.mu.Lock()

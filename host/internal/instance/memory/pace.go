@@ -18,6 +18,8 @@ const (
 	smallestHeapGoal = 4 << 20
 	// ampleHeadroom is the garbage per cycle above which more of it saves little CPU time.
 	ampleHeadroom = 64 << 20
+	// smallHeapGoal is the size to which a small heap grows at most. Collecting one costs little, and all of this is resident.
+	smallHeapGoal = 48 << 20
 	// recheckDelay covers a collection that nextCollection misses.
 	recheckDelay = 50 * time.Millisecond
 )

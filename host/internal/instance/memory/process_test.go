@@ -100,7 +100,7 @@ func TestBufferBudgetHoldsTheLargestValue(t *testing.T) {
 }
 
 func TestTheManualListsTheLevels(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/memory.md")
+	page, err := os.ReadFile("../../../../docs/reference/resources.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestTheManualListsTheLevels(t *testing.T) {
 		ceiling, reserve := Limit{Bytes: bytes}.ceiling()
 		row := fmt.Sprintf("| %s | %d MiB | %d MiB | %d MiB |", name, bytes/floorDivisor/mebibyte, (ceiling-reserve)/mebibyte, ceiling/mebibyte)
 		if !strings.Contains(string(page), row) {
-			t.Errorf("memory.md lacks the row %s", row)
+			t.Errorf("resources.md lacks the row %s", row)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/loaders/httploader"
 	"github.com/cocache/cocache/runtime/cache"
+	"github.com/cocache/cocache/runtime/httpvalue"
 )
 
 func (x *exchange) serveCached(ctx context.Context, want cache.Want) *problem.Problem {
@@ -51,10 +52,14 @@ func (x *exchange) answer(ctx context.Context, want cache.Want, m *match, fwd st
 	case m.verdict == httploader.Usable:
 		return x.serveUsable(ctx, want, m)
 	case want.Held:
-		x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
-		return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
+		return x.refuseUncached()
 	}
 	return x.pass(ctx, m.passReason(&x.request))
+}
+
+func (x *exchange) refuseUncached() *problem.Problem {
+	x.cache.CountRead(&cache.Lookup{Kind: cache.Unpopulated}, nil)
+	return &problem.Problem{Status: http.StatusGatewayTimeout, Code: "not-cached", Detail: "the request has only-if-cached, and no cached response suits it"}
 }
 
 // serveAlone answers a request from a load of its own, whose response may replace the entry that was found.
@@ -68,17 +73,20 @@ func (x *exchange) serveAlone(ctx context.Context, want cache.Want, found *match
 	}
 	err := x.readAlone(ctx, &x.request, &m)
 	if m.validation != nil && m.private != nil && m.private.StatusCode == http.StatusNotModified {
+		m.private.Close()
+		if found.entry.Kind == httpvalue.OnDisk {
+			return x.serveFromDisk(ctx, want, found, m.private)
+		}
 		return x.countPass(ctx, httploader.ReasonNoCache, nil, func() error {
-			x.serveConfirmed(found, m.private)
+			x.serveEntry(found, x.confirm(m.private))
 			return nil
 		})
 	}
 	return x.answer(ctx, want, &m, fwd, err)
 }
 
-// serveConfirmed answers from an entry for which the origin has sent a 304, and closes that.
-func (x *exchange) serveConfirmed(m *match, confirmation *httploader.Response) {
-	confirmation.Close()
+// confirm sets the headers of the 304 that the origin has sent for an entry, and returns the Cache-Status.
+func (x *exchange) confirm(confirmation *httploader.Response) string {
 	h := x.w.Header()
 	for name, values := range confirmation.Updates() {
 		if h[name] == nil {
@@ -88,11 +96,14 @@ func (x *exchange) serveConfirmed(m *match, confirmation *httploader.Response) {
 	if h["Age"] == nil {
 		h["Age"] = []string{"0"}
 	}
-	x.serveEntry(m, cacheStatus("stale", http.StatusNotModified, httploader.ReasonNoCache.String()))
+	return cacheStatus("stale", http.StatusNotModified, httploader.ReasonNoCache.String())
 }
 
 // serveUsable answers a request from the entry that suits it.
 func (x *exchange) serveUsable(ctx context.Context, want cache.Want, m *match) *problem.Problem {
+	if m.entry.Kind == httpvalue.OnDisk {
+		return x.serveFromDisk(ctx, want, m, nil)
+	}
 	if !x.hold(m, x.claim(m, want)) {
 		*m = match{} // frees the entry's memory
 		return x.serveWithoutRoom(ctx, want)

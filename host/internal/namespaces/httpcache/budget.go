@@ -7,10 +7,12 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/cocache/cocache/host/internal/api/place"
 	"github.com/cocache/cocache/host/internal/api/problem"
 	"github.com/cocache/cocache/host/internal/namespaces/respond"
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/loaders/httploader"
+	"github.com/cocache/cocache/loaders/httploader/download"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/httpvalue"
 )
@@ -38,6 +40,33 @@ func (x *exchange) hold(m *match, claim buffers.Claim) bool {
 	}
 	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 	return true
+}
+
+// largestSocketBuffer is what Linux queues for one connection by default.
+const largestSocketBuffer = 4 << 20
+
+// sendBody sends a body of that size from the disk. A full socket buffer halves the CPU time of sendfile, so that is
+// counted if three quarters of the budget stay free. Otherwise it is limited, as for largeRelay.
+func (x *exchange) sendBody(ctx context.Context, body *download.Reader, size int64) error {
+	client, share := place.Of(ctx), x.loader.Config().Buffers
+	usesSendfile := x.r.ProtoMajor == 1 && x.r.TLS == nil
+	if usesSendfile && size > largestSocketBuffer && takeSpare(share, largestSocketBuffer) {
+		defer share.Release(largestSocketBuffer)
+		client.UnlimitBuffering()
+		if err := body.Send(x.w, 1); err != nil { // the last write then waits until the buffer has drained
+			return err
+		}
+	}
+	client.LimitBuffering()
+	return body.Send(x.w, 0)
+}
+
+func takeSpare(share buffers.Share, bytes int64) bool {
+	if share.Budget == nil {
+		return true
+	}
+	used, limit := share.Budget.Usage()
+	return used+bytes <= limit/4 && share.Take(bytes, buffers.Ordinary)
 }
 
 // serveWithoutRoom answers a request whose entry got no room. The origin answers if it

@@ -27,6 +27,9 @@
 // A response that must not be shared is never a result. Its client gets it from [httploader.Fill.Finish]. The result
 // is then a pass marker (hit-for-miss), which makes each other reader ask the origin with [cache.Cache.ReadAlone].
 //
+// A body that is too large or too slow for Redis is no result either. The result is then a descriptor, which is judged like
+// a response, and each reader gets the body through [httploader.Request.OpenBody]: from the disk, or from a running download.
+//
 // # The contract with the cache
 //
 // Neither cache nor httploader imports the other. The cache asks the loader what depends on headers through

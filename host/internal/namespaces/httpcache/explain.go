@@ -4,6 +4,8 @@ import (
 	"context"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/cocache/cocache/loaders/httploader"
 	"github.com/cocache/cocache/runtime/caller"
 	"github.com/cocache/cocache/runtime/explain"
@@ -26,6 +28,7 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 	if usesSlot(ctx, &r, entryIn(e)) {
 		e, _ = u.explainSlots(ctx, &r, e)
 	}
+	u.describeDiskBody(&e)
 	e.Why += describeVariant(entryIn(e), &r) + u.proxy.cookies.explanation(cookiePasses) + u.proxy.credentials.explanation(headerPasses) +
 		u.proxy.unlisted.explanation(unlistedMisses)
 	if warning := u.proxy.visitorWarning(&r); warning != "" {
@@ -35,6 +38,28 @@ func (u URLs) Explain(ctx context.Context, url string) (explain.Explanation, err
 		e.Why = hostNeeded + e.Why
 	}
 	return e, nil
+}
+
+// describeDiskBody adds what this instance has of a descriptor's body.
+func (u URLs) describeDiskBody(e *explain.Explanation) {
+	entry := entryIn(*e)
+	if entry.Kind != httpvalue.OnDisk {
+		return
+	}
+	if !u.loader.HasDisk() {
+		e.Next = explain.Next{Where: "origin", Why: "the entry describes a body that instances keep on disk, but this instance has no room there; set disk.max-bytes"}
+		return
+	}
+	stored, isComplete := u.loader.StoredBytes(entry)
+	if isComplete {
+		e.Why += "; the body has " + humanize.IBytes(uint64(stored)) + ", and is on this instance's disk"
+		return
+	}
+	e.Why += "; the body belongs on disk, where this instance has " + humanize.IBytes(uint64(stored))
+	if length := entry.DiskBody().Length; length >= 0 {
+		e.Why += " of " + humanize.IBytes(uint64(length))
+	}
+	e.Why += ", and the origin sends the rest when a client needs it"
 }
 
 // usesSlot reports whether explain looks past the entry in the URL's key. Without headers, it describes

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cocache/cocache/internal/buffers"
 	"github.com/cocache/cocache/loaders/httploader"
+	"github.com/cocache/cocache/loaders/httploader/download"
 )
 
 // sendSlowly writes the start of a body, and waits until other clients may follow it.
@@ -168,7 +169,7 @@ func TestClientThatHoldsUpOthersIsCutOff(t *testing.T) {
 						started++
 						return a.start("GET /live")
 					})
-					time.Sleep(httploader.MaxHoldUp + 2*time.Second)
+					time.Sleep(download.MaxHoldUp + 2*time.Second)
 					synctest.Wait()
 					w.expectSoFar(fast, body)
 					if used, _ := budget.Usage(); used != 0 || !strings.Contains(w.log.String(), "cut off a slow client") {
@@ -197,7 +198,7 @@ func TestSlowClientsThatHoldUpNobodyAreNotCutOff(t *testing.T) {
 				a := w.instance()
 				a.stalled = make(chan struct{})
 				first, rest, body := w.shareLargeBody(a, others, func() *client { return a.start("GET /live") })
-				time.Sleep(10 * httploader.MaxHoldUp)
+				time.Sleep(10 * download.MaxHoldUp)
 				close(a.stalled)
 				for _, c := range append(rest, first) {
 					w.expect(c, 200, body)

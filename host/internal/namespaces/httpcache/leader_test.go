@@ -134,6 +134,7 @@ func TestStreamWithoutRedisIsDegradedForAllItsClients(t *testing.T) {
 	bubble(t, func(w *world) {
 		a, source := w.instance(), w.originStreams(-1, cacheable)
 		w.redis.Close()
+		synctest.Wait() // the lost subscription bumps all stamps, after which a reader would not join an earlier load
 		leader, joiner := a.start("GET /live"), a.start("GET /live")
 		w.send(source, "one ")
 		time.Sleep(httploader.JoinDelay)

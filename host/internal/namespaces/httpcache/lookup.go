@@ -50,8 +50,14 @@ func (m *match) isAnswered() bool { return m.private != nil || m.receiver.isStre
 
 // foundMarker reports whether the entry sends the request to the origin because of an earlier response.
 func (m *match) foundMarker() bool {
-	isMarker := m.verdict == httploader.Validate || m.verdict == httploader.Pass && m.entry.Kind != httpvalue.Complete
+	isMarker := m.verdict == httploader.Validate || m.verdict == httploader.Pass && (!m.entry.Kind.IsResponse() || m.lacksDisk())
 	return isMarker && m.found.Kind == cache.Value && !m.readOnly && !m.outdated
+}
+
+// lacksDisk reports whether the entry is a descriptor that the reader cannot use. The body may only have been slow, so the
+// reader's own response may replace it.
+func (m *match) lacksDisk() bool {
+	return m.entry.Kind == httpvalue.OnDisk && (m.client == nil || !m.client.loader.HasDisk())
 }
 
 // loadsAlone reports whether a lookup must be followed by readAlone. Every call of a handler is a load.
@@ -71,7 +77,7 @@ func (m *match) next() match {
 // validationOf returns what makes a request conditional on the entry that was found.
 func validationOf(found cache.Lookup) *httploader.Validation {
 	head, _ := httploader.EntryOf(found.Value, found.ContentType)
-	return &httploader.Validation{ETag: head.Get("Etag"), Entry: func() httploader.Entry {
+	return &httploader.Validation{Head: head, Entry: func() httploader.Entry {
 		value, _ := found.Derived.Whole(found.Value) // memory may have only its compressed form
 		whole, _ := httploader.EntryOf(value, found.ContentType)
 		return whole
@@ -91,7 +97,7 @@ func (p *Proxy) readAlone(ctx context.Context, r *httploader.Request, m *match) 
 	}
 	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 	m.verdict = httploader.Usable
-	if m.entry.Kind != httpvalue.Complete && !p.isHandler {
+	if !m.entry.Kind.IsResponse() && !p.isHandler || m.lacksDisk() {
 		m.verdict = httploader.Pass
 	}
 	return err
@@ -108,6 +114,8 @@ func (m *match) passReason(r *httploader.Request) httploader.Reason {
 		return httploader.ReasonTooManyVariants
 	case m.found.Kind != cache.Value:
 		return httploader.ReasonPassMarker
+	case m.lacksDisk():
+		return httploader.ReasonTooLarge
 	case m.entry.Reason() == httploader.Cacheable && m.entry.IsForOtherRequest(r):
 		return httploader.ReasonOwnRequest
 	}
@@ -157,6 +165,8 @@ func (m *match) judge(r *httploader.Request) httploader.Verdict {
 	m.entry, _ = httploader.EntryOf(m.found.Value, m.found.ContentType)
 	m.verdict = r.Judge(m.entry)
 	switch {
+	case m.lacksDisk():
+		m.verdict = r.JudgeForKey(m.entry)
 	case m.verdict == httploader.Validate && m.isOwnResponse():
 		m.verdict = httploader.Usable
 	case m.verdict == httploader.Usable && m.entry.OnlyIfError() && !m.isOwnResponse() && m.found.Grace == cache.NoGrace:

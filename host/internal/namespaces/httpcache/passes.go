@@ -13,6 +13,7 @@ import (
 	"github.com/cocache/cocache/host/internal/api/place"
 	"github.com/cocache/cocache/host/internal/api/problem"
 	"github.com/cocache/cocache/loaders/httploader"
+	"github.com/cocache/cocache/loaders/httploader/download"
 	"github.com/cocache/cocache/runtime/cache"
 	"github.com/cocache/cocache/runtime/diagnosis/cause"
 	"github.com/cocache/cocache/runtime/diagnosis/keystats"
@@ -161,7 +162,7 @@ func (r *relayed) Read(p []byte) (int, error) {
 
 // isOfClient reports whether the client caused an error of the response's body.
 func isOfClient(err error) bool {
-	return errors.Is(err, httploader.ErrCutOff) || errors.As(err, new(*httploader.UploadError))
+	return errors.Is(err, download.ErrCutOff) || errors.As(err, new(download.ClientError)) || errors.As(err, new(*httploader.UploadError))
 }
 
 func (r *relayed) failed() bool { return r.status >= http.StatusInternalServerError || r.broken != nil }

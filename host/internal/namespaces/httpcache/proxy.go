@@ -140,6 +140,8 @@ type exchange struct {
 
 	detached bool // see Client.Detached
 
+	foundChanged bool // a descriptor's file has changed; see serveFromDisk
+
 	// See serveWithoutRoom.
 	awaitedRoom  bool
 	originFailed bool

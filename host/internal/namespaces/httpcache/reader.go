@@ -85,7 +85,7 @@ func (p *Proxy) readTogether(ctx context.Context, keys []string) (items []cache.
 		case caller.IsOwnFailure(item.Err), errors.As(item.Err, new(*caller.ForOthersError)), ok && r.HasFailedForOther(item.Err):
 		case item.Err != nil:
 			states[i] = itemFound
-		case !ok || r.Judge(m.entry) != httploader.Usable:
+		case !ok || r.JudgeForKey(m.entry) != httploader.Usable:
 		case p.joinedTooLate(&r, &m.found, began):
 			states[i] = itemOutdated
 		default:

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/cocache/cocache/loaders/httploader"
-	"github.com/cocache/cocache/runtime/httpvalue"
 )
 
 // receiver answers a client while the load that it leads or has joined is still running. The client's own goroutine
@@ -53,7 +52,7 @@ func (c *receiver) isStreaming() bool { return c != nil && c.streaming != nil }
 
 // streamReason returns why the streamed response was not stored, given the result of its load.
 func (m *match) streamReason() httploader.Reason {
-	if entry, _ := httploader.EntryOf(m.found.Value, m.found.ContentType); entry.Kind != httpvalue.Complete {
+	if entry, _ := httploader.EntryOf(m.found.Value, m.found.ContentType); !entry.Kind.IsResponse() {
 		return entry.PassReason()
 	}
 	return httploader.Cacheable

@@ -140,7 +140,7 @@ func (p *Proxy) updateIndex(ctx context.Context, r *httploader.Request, m *match
 	p.cache.Split(ctx, r.Key(), func(found cache.Lookup) (index cache.Lookup, moveTo string) {
 		held, _ := httploader.EntryOf(found.Value, found.ContentType)
 		moved = p.slotFor(ctx, r, held)
-		wouldLoseResponse := found.Kind == cache.Value && held.Kind == httpvalue.Complete && moved.Key == ""
+		wouldLoseResponse := found.Kind == cache.Value && held.Kind.IsResponse() && moved.Key == ""
 		if wouldLoseResponse || held.Covers(variant) {
 			return cache.Lookup{}, ""
 		}

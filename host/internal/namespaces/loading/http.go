@@ -5,6 +5,7 @@ import (
 
 	"github.com/cocache/cocache/host/config"
 	"github.com/cocache/cocache/loaders"
+	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/httploader"
 )
 
@@ -16,6 +17,10 @@ func completeHTTP(s *loaders.Spec, ns config.Namespace) {
 	l, p := ns.Loader, ns.Policy
 	s.TokenOrigins = l.AllowHTTP
 	s.Origins, s.H2C = []string{l.HTTP.Origin}, l.HTTP.H2C
+	s.Redirects = capability.Redirects{Origins: l.HTTP.FollowRedirects, Networks: s.Networks}
+	if l.HTTP.RedirectsGranted && len(s.Networks) == 0 {
+		s.Redirects.Networks = allNetworks
+	}
 	if l.OriginGranted && len(s.Networks) == 0 {
 		s.Networks = allNetworks
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/cocache/cocache/host/internal/instance/memory"
 	"github.com/cocache/cocache/host/internal/tenants/tenantlog"
 	"github.com/cocache/cocache/host/telemetry/logging"
+	"github.com/cocache/cocache/internal/bodystore"
 	"github.com/cocache/cocache/internal/recovery"
 	"github.com/cocache/cocache/internal/wait"
 	"github.com/cocache/cocache/loaders"
@@ -70,6 +71,7 @@ type Opener struct {
 	supervisor *js.Supervisor // may be nil
 	resources  memory.Resources
 	logs       *tenantlog.Store // may be nil
+	disk       *bodystore.Store // may be nil
 
 	turns
 	uploadCache uploadCache
@@ -90,6 +92,8 @@ type Options struct {
 	Worker []string
 	// Resources are shared by the loaders. With a scheduler, scripts also get shared and spare workers.
 	Resources memory.Resources
+	// Disk keeps the large responses of http loaders.
+	Disk *bodystore.Store
 	// ReportCPU receives the tenants' CPU time that no serving loader counts. It names no namespace, because a dry run
 	// can invent any number of them.
 	ReportCPU func(tenant string, cpu time.Duration)
@@ -98,7 +102,7 @@ type Options struct {
 // NewOpener returns an Opener, which the caller must close after its loaders.
 func NewOpener(opts Options) *Opener {
 	dir := wasm.FindCacheDir(opts.Log)
-	o := &Opener{log: opts.Log, logs: opts.Logs, worker: opts.Worker, resources: opts.Resources, reportCPU: opts.ReportCPU,
+	o := &Opener{log: opts.Log, logs: opts.Logs, worker: opts.Worker, resources: opts.Resources, disk: opts.Disk, reportCPU: opts.ReportCPU,
 		modules: wasm.NewLibrary(dir), uploadCache: newUploadCache(dir), turns: newTurns()}
 	if opts.Resources.CPU != nil {
 		o.supervisor = js.NewSupervisor(opts.Worker, opts.Resources.Memory)
@@ -246,6 +250,9 @@ func (o *Opener) open(ctx context.Context, ns config.Namespace, how opening) (*S
 	spec.BehindHTTPCache = !how.check
 	if spec.HTTP != nil {
 		spec.HTTP.Buffers = o.resources.Of(ns).Buffers
+		if !how.check && !how.dryRun {
+			spec.HTTP.Disk = o.disk.Namespace(spec.HTTP.Buffers.Tenant, ns.Name)
+		}
 	}
 	if how.check && js.Isolation(spec.Isolation) == js.Shared {
 		// A worker of its own can be measured, slowed down and killed without affecting other tenants.

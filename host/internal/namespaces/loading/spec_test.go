@@ -28,9 +28,9 @@ func TestSpecHasEverything(t *testing.T) {
 	s := loading.Spec(ns)
 	for field, value := range reflect.ValueOf(s).Fields() {
 		elsewhere := []string{"Modules", "Scripts", "Supervisor", "Memory", "Namespaces", "Worker", "Late", "Log", "Lines", "CPU", "BehindHTTPCache", "Reloads", "DryRun", "ReportTopLevel", // what only a host can give
-			"CompileTimeout",              // which is not of a namespace
-			"Stubs",                       // what only a loader test has
-			"HTTP", "H2C", "TokenOrigins", // what only an http loader has
+			"CompileTimeout",                           // which is not of a namespace
+			"Stubs",                                    // what only a loader test has
+			"HTTP", "H2C", "TokenOrigins", "Redirects", // what only an http loader has
 			"KeyFunction"} // what only a join has
 		if value.IsZero() && !slices.Contains(elsewhere, field.Name) {
 			t.Errorf("%s is left out", field.Name)
@@ -49,5 +49,15 @@ func TestSpecHasEverything(t *testing.T) {
 	}
 	if len(s.Secrets) != 2 || len(s.Exposed) != 1 || s.Exposed["shown"] != "s" {
 		t.Errorf("secrets %v, exposed %v", s.Secrets, s.Exposed)
+	}
+}
+
+func TestGrantOfTheOriginDoesNotCoverRedirects(t *testing.T) {
+	for _, granted := range []bool{false, true} {
+		settings := &config.HTTPLoader{Origin: "http://a.test", FollowRedirects: []string{"http://b.test"}, RedirectsGranted: granted}
+		s := loading.Spec(config.Namespace{Name: "shop", Loader: &config.Loader{Engine: config.HTTP, HTTP: settings, OriginGranted: true}})
+		if mayBePrivate := len(s.Redirects.Networks) > 0; mayBePrivate != granted || !slices.Equal(s.Redirects.Origins, settings.FollowRedirects) {
+			t.Errorf("with a grant: %t; got %+v", granted, s.Redirects)
+		}
 	}
 }

@@ -70,7 +70,7 @@ func (p *Plan) selectRange(header string) {
 	first, last, ok := strings.Cut(strings.TrimSpace(spec), "-")
 	from, fromOK := position(first)
 	to, toOK := position(last)
-	size := uint64(len(p.body))
+	size := uint64(max(p.size, 0))
 	switch {
 	case !ok || !strings.EqualFold(unit, "bytes") || size == 0:
 		return
@@ -82,11 +82,12 @@ func (p *Plan) selectRange(header string) {
 		return
 	}
 	if from >= size {
-		p.Status, p.body, p.contentRange = http.StatusRequestedRangeNotSatisfiable, "", fmt.Sprintf("bytes */%d", size)
+		p.Status, p.size, p.contentRange = http.StatusRequestedRangeNotSatisfiable, 0, fmt.Sprintf("bytes */%d", size)
 		return
 	}
 	to = min(to, size-1)
-	p.Status, p.body, p.contentRange = http.StatusPartialContent, p.body[from:to+1], fmt.Sprintf("bytes %d-%d/%d", from, to, size)
+	p.start, p.size = int64(from), int64(to-from+1)
+	p.Status, p.contentRange = http.StatusPartialContent, fmt.Sprintf("bytes %d-%d/%d", from, to, size)
 }
 
 // position parses digits. A number that overflows becomes the largest one.

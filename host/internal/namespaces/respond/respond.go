@@ -30,6 +30,9 @@ type Value struct {
 	Allow func(name string) bool
 	// IgnoreRange sends the whole body, whatever the request's Range header says.
 	IgnoreRange bool
+	// DiskLength must be set if Found is a descriptor, which otherwise gives 502. It is -1 if the length is unknown.
+	// The caller sends the Span of the body after Send.
+	DiskLength *int64
 }
 
 // Write answers r with v. Headers that are already set on w replace the stored ones, except that Vary,
@@ -57,6 +60,7 @@ type Plan struct {
 	isHead       bool
 	fields       summary
 	body         string
+	start, size  int64  // of what is sent of the selected representation; size is -1 if it is unknown
 	contentRange string // for the statuses 206 and 416
 	negotiated   bool   // the coding depends on Accept-Encoding
 	gzipped      bool
@@ -96,21 +100,34 @@ func (p *Plan) Prepare(method string, h httpfield.Header, v Value) {
 	p.Stored.Status, p.Stored.Body = http.StatusOK, v.Found.Value
 	if v.Found.ContentType == httpvalue.ContentType {
 		stored, err := httpvalue.Parse(v.Found.Value)
-		if err != nil || stored.Kind != httpvalue.Complete {
+		if err != nil || stored.Kind != httpvalue.Complete && (stored.Kind != httpvalue.OnDisk || v.DiskLength == nil) {
 			stored = httpvalue.Response{Meta: httpvalue.Meta{Kind: httpvalue.Pass, Status: http.StatusBadGateway, Received: time.Now()}}
 		}
 		p.Stored, p.isResponse, p.fields = stored, true, summarize(stored)
 	}
 	p.Status, p.body = p.Stored.Status, p.Stored.Body
-	p.selectRepresentation(h)
+	if p.Stored.Kind == httpvalue.OnDisk { // hashing or compressing it would have to read all of it
+		p.ETag, p.size = p.fields.etag, *v.DiskLength
+	} else {
+		p.selectRepresentation(h)
+		p.size = int64(len(p.body))
+	}
 	if p.Status >= http.StatusMultipleChoices {
 		return
 	}
 	if status := p.preconditions(h); status != 0 {
-		p.Status, p.body = status, ""
+		p.Status, p.size = status, 0
 	} else if p.wantsRange(h) {
 		p.selectRange(h.Lines("Range")[0])
 	}
+}
+
+// Span returns which bytes of the body the response has. size is -1 for all of a body of unknown length.
+func (p *Plan) Span() (start, size int64) {
+	if !p.hasBody() || p.isHead {
+		return 0, 0
+	}
+	return p.start, p.size
 }
 
 // Refused reports whether the request's precondition or range failed.
@@ -164,8 +181,8 @@ func (p *Plan) SetFields() {
 	if p.contentRange != "" {
 		h.replace("Content-Range", p.contentRange)
 	}
-	if p.hasBody() {
-		h.replace("Content-Length", strconv.Itoa(len(p.body)))
+	if p.hasBody() && p.size >= 0 {
+		h.replace("Content-Length", strconv.FormatInt(p.size, 10))
 	}
 }
 
@@ -176,10 +193,11 @@ func (p *Plan) hasBody() bool {
 // Send completes the response, and returns how much of its body was written.
 func (p *Plan) Send(w http.ResponseWriter) (bytes int) {
 	w.WriteHeader(p.Status)
-	if p.hasBody() && !p.isHead {
+	if p.hasBody() && !p.isHead && p.Stored.Kind != httpvalue.OnDisk {
+		body := p.body[p.start:][:p.size]
 		// Write only reads its argument. WriteString would make net/http copy the value and
 		// send it in pieces of 4 KiB. After a failure the server closes the connection.
-		bytes, _ = w.Write(unsafe.Slice(unsafe.StringData(p.body), len(p.body)))
+		bytes, _ = w.Write(unsafe.Slice(unsafe.StringData(body), len(body)))
 	}
 	return bytes
 }

@@ -21,6 +21,9 @@ func (c *call) state() *problem.Problem {
 	ctx := c.Request.Context()
 	status := c.detailed(c.service.Status(ctx))
 	status.Tenant = c.client.Token().Tenant
+	if status.Tenant != "" || c.client.SeesAll() {
+		status.Disk = c.service.DiskStatus(status.Tenant)
+	}
 	if c.client.SeesAll() && status.Redis.Up {
 		status.Vanished = c.service.Vanished()
 		status.Instances = c.service.Instances(ctx)

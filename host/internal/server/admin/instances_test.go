@@ -11,6 +11,7 @@ import (
 
 func (*fake) Instances(context.Context) []roster.Instance           { return nil }
 func (*fake) Conflicts(context.Context, []roster.Instance) []string { return nil }
+func (*fake) DiskStatus(string) *health.Disk                        { return nil }
 func (*fake) Vanished() string                                      { return "" }
 func (*fake) RedisWarnings(context.Context) []string                { return nil }
 func (*fake) Followers(context.Context) []health.RegionFollower     { return nil }

@@ -38,7 +38,7 @@ func (e *Explanation) addReason(responseHead string) {
 	}
 	e.NotCached = new(describeReason(reason))
 	e.NotCached.OnlyWithCredentials = entry.IsMarkerForCredentials()
-	if entry.Kind == httpvalue.Complete && (e.Next == "l2" || e.Next == "l1") {
+	if entry.Kind.IsResponse() && (e.Next == "l2" || e.Next == "l1") {
 		e.Next, e.Why = "origin", "the response is stored, but each request for it asks the origin first"
 	}
 }

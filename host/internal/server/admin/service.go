@@ -29,6 +29,8 @@ type Service interface {
 
 	// Status is what probes and metrics need. The next five methods return the parts that it omits.
 	Status(ctx context.Context) health.Status
+	// DiskStatus describes a tenant's part of this instance's disk, or the whole for "".
+	DiskStatus(tenant string) *health.Disk
 	// Instances returns those that share this Redis, or nil if Redis does not answer.
 	Instances(ctx context.Context) []roster.Instance
 	// Conflicts describes the namespaces on which this instance disagrees with one of instances.

@@ -90,7 +90,7 @@ func table() map[place]methods {
 		root + "status": look(operation{name: "admin-status", run: (*call).state, gives: health.Status{},
 			does: "Get the instance's version and readiness, the state of Redis and of replication, the last reload, and " +
 				"the fleet's other instances, with the `conflicts` between their namespaces and those that have `vanished`. " +
-				"A tenant's token also gets its `tenant`. If the instance interprets " +
+				"`disk` describes the instance's files of large responses. A tenant's token also gets its `tenant`, and only its own bytes in `disk`. If the instance interprets " +
 				"Wasm modules, `wasmInterpreted` says why. The command is `status`."}),
 		root + "fleet": look(operation{name: "admin-fleet", params: []string{"namespace"}, run: (*call).showFleet, gives: fleetAnswer{}, long: true,
 			does: "Get the last minute's traffic, errors and latency percentiles of all instances, with each namespace's " +

@@ -198,15 +198,20 @@ func (x *exchange) Write(p []byte) (int, error) {
 	x.WriteHeader(http.StatusOK)
 	n, err := x.Frame.Write(p)
 	x.bodyBytes += int64(n)
-	if !x.refused && x.namespace != nil && x.namespace.CountServed != nil {
-		// Over HTTP/2, a write reports 0 bytes if the client closes the stream, even after it has read all of them.
-		served := n
-		if x.Request.ProtoMajor == 2 && !errors.Is(err, http.ErrBodyNotAllowed) {
-			served = len(p)
-		}
-		x.namespace.CountServed(served)
+	// Over HTTP/2, a write reports 0 bytes if the client closes the stream, even after it has read all of them.
+	served := n
+	if x.Request.ProtoMajor == 2 && !errors.Is(err, http.ErrBodyNotAllowed) {
+		served = len(p)
 	}
+	x.countServed(served)
 	return n, err
+}
+
+// countServed adds bytes of the body to a tenant's usage.
+func (x *exchange) countServed(bytes int) {
+	if !x.refused && x.namespace != nil && x.namespace.CountServed != nil {
+		x.namespace.CountServed(bytes)
+	}
 }
 
 // FlushError serves http.ResponseController.

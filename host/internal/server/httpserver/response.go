@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/textproto"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/cocache/cocache/internal/net/httpfield"
+	"github.com/cocache/cocache/internal/net/sendfile"
 )
 
 // response is the http.ResponseWriter of a connection. A response that fits the buffer, or
@@ -202,6 +204,27 @@ func (w *response) Write(p []byte) (int, error) {
 		w.body = append(w.body, p...)
 	}
 	return len(p), nil
+}
+
+// SendFile implements [sendfile.Sender]. It leaves to Write a body that needs chunks or a guessed
+// type, and bytes that the response must not have.
+func (w *response) SendFile(file *os.File, n int64) (int64, error) {
+	w.WriteHeader(http.StatusOK)
+	socket, canSend := w.conn.socket.(sendfile.Sender)
+	needsType := w.sniff && !w.headEnded
+	if !canSend || needsType || !w.sendsBody() || w.written >= w.length {
+		return 0, nil
+	}
+	if err := w.send(nil, false); err != nil {
+		return 0, err
+	}
+	sent, err := socket.SendFile(file, min(n, w.length-w.written))
+	w.written += sent
+	if err != nil {
+		w.err = err
+		w.ctx.cancel()
+	}
+	return sent, err
 }
 
 // Flush implements http.Flusher.

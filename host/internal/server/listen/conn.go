@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
+
+	"github.com/cocache/cocache/internal/net/sendfile"
 )
 
 // progress is how many bytes of a body or an answer have to move while a client is
@@ -42,8 +44,11 @@ type conn struct {
 	armed    atomic.Int64 // our own one, by crowd.clock; 0: none
 	stalls   atomic.Int32 // deadlines that have passed since the client last took progress bytes
 	moved    atomic.Int64 // bytes written since the first of those
+	acked    atomic.Int64 // Acknowledged at the first of those
 	ended    atomic.Bool  // nothing more comes
 	closing  atomic.Bool
+	reading  atomic.Bool // a read of the socket is in progress
+	writing  atomic.Bool // likewise, a write
 	arrival  arrival
 
 	streams    atomic.Int32 // HTTP/2 requests that have begun since the last write
@@ -75,8 +80,11 @@ func (c *conn) Read(b []byte) (int, error) {
 		_ = c.Close() // or the server would blame the client for the incomplete head
 		return 0, net.ErrClosed
 	}
+	c.reading.Store(true)
 	n, err := c.direct.Read(b)
 	c.countArrival(n)
+	c.reading.Store(false)
+	c.pauseArrival(n)
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 		c.ended.Store(true)
 	}
@@ -95,6 +103,8 @@ func (c *conn) Write(b []byte) (written int, err error) {
 		// net/http sends each frame at once unless others are waiting. This lets the other streams add theirs.
 		defer runtime.Gosched()
 	}
+	c.writing.Store(true)
+	defer c.writing.Store(false)
 	if c.owned.Load() {
 		return c.direct.Write(b)
 	}
@@ -112,6 +122,8 @@ func (c *conn) Write(b []byte) (written int, err error) {
 
 // WriteBuffers is Write for several buffers in one system call. It consumes them.
 func (c *conn) WriteBuffers(buffers *net.Buffers) (written int64, err error) {
+	c.writing.Store(true)
+	defer c.writing.Store(false)
 	if c.owned.Load() {
 		return buffers.WriteTo(c.duplex)
 	}
@@ -127,14 +139,41 @@ func (c *conn) WriteBuffers(buffers *net.Buffers) (written int64, err error) {
 	}
 }
 
+// SendFile implements [sendfile.Sender], and waits for the client as Write does.
+func (c *conn) SendFile(file *os.File, n int64) (written int64, err error) {
+	c.writing.Store(true)
+	defer c.writing.Store(false)
+	if c.owned.Load() {
+		return sendfile.ToSocket(c.duplex, file, n)
+	}
+	for {
+		if err := c.arm(); err != nil {
+			return written, err
+		}
+		sent, err := sendfile.ToSocket(c.duplex, file, n-written)
+		written += sent
+		if !c.retries(sent, err) {
+			return written, err
+		}
+	}
+}
+
 // retries counts the n bytes of a write, and reports whether that was blocked and may go on.
-// It counts across writes, because a stream consists of small ones.
+// It counts across writes, because a stream consists of small ones. The client's acknowledgments count too, because
+// after LimitBuffering the kernel takes nothing until megabytes have drained.
 func (c *conn) retries(n int64, err error) bool {
-	if c.stalls.Load() > 0 && c.moved.Add(n) >= progress {
+	isBlocked := errors.Is(err, os.ErrDeadlineExceeded) && !c.owned.Load()
+	if c.stalls.Load() > 0 && (c.moved.Add(n) >= progress || isBlocked && c.Acknowledged()-c.acked.Load() >= progress) {
 		c.stalls.Store(0)
 		c.moved.Store(0)
 	}
-	return errors.Is(err, os.ErrDeadlineExceeded) && !c.owned.Load() && c.stalls.Add(1) <= maxStalls
+	if !isBlocked {
+		return false
+	}
+	if c.stalls.Load() == 0 {
+		c.acked.Store(c.Acknowledged())
+	}
+	return c.stalls.Add(1) <= maxStalls
 }
 
 // arm sets the deadline for a write. One of which half is left will do: that saves

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cocache/cocache/host/internal/api/place"
+	"github.com/cocache/cocache/internal/net/rawsocket"
 	"github.com/cocache/cocache/loaders/loadmem"
 )
 
@@ -85,7 +86,7 @@ func (w *crowd) tell() {
 // makeRoom ends the connection whose time without a claim has passed first, if there is one.
 func (w *crowd) makeRoom() bool {
 	c := w.firstFree()
-	if c == nil {
+	if c == nil || !c.isFreeAt(w.clock(0)) { // the server may have caught up during the search
 		return false
 	}
 	w.giveBack(c)
@@ -105,14 +106,33 @@ func (w *crowd) firstFree() (first *conn) {
 	defer w.mu.Unlock()
 	earliest := w.clock(0)
 	for c := range w.conns {
-		if c.claims.Load() > 0 && !c.leaving.Load() {
-			continue
-		}
-		if at := c.freeAt.Load(); at > 0 && at <= earliest {
-			first, earliest = c, at
+		switch {
+		case !c.isFreeAt(earliest):
+		case c.awaitsServer():
+			c.AwaitClaim()
+		default:
+			first, earliest = c, min(c.freeAt.Load(), earliest)
 		}
 	}
 	return first
+}
+
+// isFreeAt reports whether the connection has no claim, and its time for one had passed at that reading of crowd.clock.
+func (c *conn) isFreeAt(clock int64) bool {
+	isClaimed := c.claims.Load() > 0 && !c.leaving.Load()
+	at := c.freeAt.Load()
+	return !isClaimed && at > 0 && at <= clock
+}
+
+// awaitsServer reports whether the client has sent something that the server has yet to read or parse. On a busy
+// machine, that can take longer than the client had for its claim. A client that sends more than a small head, or does
+// not read its answers, cannot keep its place in this way.
+func (c *conn) awaitsServer() bool {
+	if c.leaving.Load() || c.ended.Load() || c.writing.Load() || c.arrival.bytes.Load() > freeArrival {
+		return false
+	}
+	isUnread := rawsocket.ReadableFunc(c.duplex)
+	return isUnread() || !c.reading.Load() && c.arrival.bytes.Load() > 0
 }
 
 // open lets in whoever waits.

@@ -76,13 +76,17 @@ func (c *conn) admitArrival() error {
 // SlowDown implements place.Place.
 func (c *conn) SlowDown() { c.arrival.slowReads.Store(slowReads) }
 
-// countArrival follows each read. It delays large ones above the ceiling and after SlowDown, because an HTTP/2 server
-// parses hundreds of heads before their requests can be refused.
+// countArrival follows each read.
 func (c *conn) countArrival(bytes int) {
-	a := &c.arrival
 	if c.claims.Load() == 0 {
-		a.bytes.Add(int64(bytes))
+		c.arrival.bytes.Add(int64(bytes))
 	}
+}
+
+// pauseArrival delays large reads above the ceiling and after SlowDown, because an HTTP/2 server parses hundreds of heads
+// before their requests can be refused.
+func (c *conn) pauseArrival(bytes int) {
+	a := &c.arrival
 	if bytes > smallRead && (a.slowReads.Load() > 0 && a.slowReads.Add(-1) >= 0 || c.crowd.memory.Level() == loadmem.Exhausted) {
 		time.Sleep(memoryPause)
 	}

@@ -27,9 +27,12 @@ func (c *conn) Unacknowledged() (bytes int64) {
 	return bytes
 }
 
-func (c *conn) LimitBuffering() {
+func (c *conn) LimitBuffering()   { c.setUnsentBytes(unsentBytes) }
+func (c *conn) UnlimitBuffering() { c.setUnsentBytes(0) } // which stands for the system's default
+
+func (c *conn) setUnsentBytes(bytes int) {
 	c.control(func(fd int) {
-		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsentBytes) // it only saves memory
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) // it only saves memory
 	})
 }
 

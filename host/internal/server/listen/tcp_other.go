@@ -5,3 +5,4 @@ package listen
 func (*conn) Acknowledged() int64   { return 0 }
 func (*conn) Unacknowledged() int64 { return 0 }
 func (*conn) LimitBuffering()       {}
+func (*conn) UnlimitBuffering()     {}

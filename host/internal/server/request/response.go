@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 
 	"github.com/cocache/cocache/host/internal/region"
+	"github.com/cocache/cocache/internal/net/sendfile"
 	"github.com/cocache/cocache/runtime/regionlog"
 )
 
@@ -46,6 +48,15 @@ func (f *Frame) Write(p []byte) (int, error) {
 		return f.held.client.Write(f.w, p)
 	}
 	return f.w.Write(p)
+}
+
+// SendFile implements [sendfile.Sender].
+func (f *Frame) SendFile(file *os.File, n int64) (int64, error) {
+	f.WriteHeader(http.StatusOK)
+	if f.held != nil {
+		return f.held.client.SendFile(f.w, file, n)
+	}
+	return sendfile.To(f.w, file, n)
 }
 
 // Hijack serves http.ResponseController, for upgrades. The request is counted at once.

@@ -45,6 +45,7 @@ func operatorClaims(cfg *config.Config) map[plan.Claim]bool {
 			uses(plan.OriginClaim, l.AllowHTTP...)
 			if l.HTTP != nil {
 				uses(plan.OriginClaim, l.HTTP.Origin)
+				uses(plan.OriginClaim, l.HTTP.FollowRedirects...)
 			}
 			for _, d := range l.Databases {
 				uses(plan.DatabaseClaim, d.Name)

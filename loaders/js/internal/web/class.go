@@ -273,6 +273,11 @@ func (r *Realm) defineHidden(o *goja.Object, name string, v goja.Value) {
 type instanceScript struct {
 	construct                         func(goja.ConstructorCall) *goja.Object
 	stateOf, inherited, constructorOf nativeFunc
+
+	// Scripts mostly use one instance several times in a row, and a call of stateOf is a large part of a getter's time.
+	// Only one is remembered, because that keeps its body alive.
+	last      *goja.Object
+	lastState any
 }
 
 func (r *Realm) instances() *instanceScript {
@@ -292,14 +297,25 @@ func (r *Realm) instances() *instanceScript {
 func (r *Realm) newInstance(prototype *goja.Object, state any) *goja.Object {
 	o := r.instances().construct(goja.ConstructorCall{Arguments: arguments{r.newOpaque(state)}})
 	r.must(o.SetPrototype(prototype))
+	r.instance.last, r.instance.lastState = o, state
 	return o
 }
 
 // stateOf returns the state of an instance, if it is an S.
 func stateOf[S any](r *Realm, v goja.Value) (state S, ok bool) {
-	if _, isObject := v.(*goja.Object); isObject && r.instance != nil {
-		state, ok = opaqueOf[any](r.instance.stateOf(goja.FunctionCall{Arguments: arguments{v}})).(S)
+	o, isObject := v.(*goja.Object)
+	script := r.instance
+	if !isObject || script == nil {
+		return state, false
 	}
+	if o != script.last {
+		found := opaqueOf[any](script.stateOf(goja.FunctionCall{Arguments: arguments{o}}))
+		if found == nil {
+			return state, false
+		}
+		script.last, script.lastState = o, found
+	}
+	state, ok = script.lastState.(S)
 	return state, ok
 }
 

@@ -175,7 +175,12 @@ func (r *Realm) headerBytes(name, text string) string {
 }
 
 func isASCII(s string) bool {
-	return !strings.ContainsFunc(s, func(char rune) bool { return char >= utf8.RuneSelf })
+	for i := range len(s) {
+		if s[i] >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
 }
 
 // headersFrom converts an optional HeadersInit.

@@ -68,10 +68,11 @@ func (r *Realm) require(name string) *goja.Object {
 	if !ok {
 		panic(r.rt.NewTypeError("unknown platform module %q", name))
 	}
-	exports := r.rt.NewObject()
+	var natives members
 	if p.natives != nil {
-		exports = r.newObject(p.natives(r))
+		natives = p.natives(r)
 	}
+	exports := r.newObject(natives)
 	if program := p.program(); program != nil {
 		exports = r.runModule(program, exports)
 	}

@@ -54,6 +54,8 @@ type request struct {
 	keepalive bool
 	signal    *goja.Object // nil until there is one
 	cf        goja.Value   // the first value of that property; nil if there is none
+
+	convertedURL convertedText
 }
 
 func newRequestClass() *class {
@@ -73,7 +75,7 @@ func newRequestClass() *class {
 			return r.requestObject(prototype, r.newRequest(args.at(0), args.at(1)))
 		},
 		members: slices.Concat([]member{
-			getter("url", func(_ *Realm, q *request) any { return q.url }),
+			getter("url", func(r *Realm, q *request) any { return q.convertedURL.of(r, q.url) }),
 			option(methodOption), option(cacheOption), option(credentialsOption), constant("destination", ""), option(duplexOption),
 			option(integrityOption), constant("isHistoryNavigation", false), constant("isReloadNavigation", false),
 			getter("keepalive", func(_ *Realm, q *request) any { return q.keepalive }),

@@ -23,6 +23,8 @@ type searchParams struct {
 	searches int              // since the last removal
 	indexed  int              // how many pairs byName has
 	byName   map[string][]int // positions in pairs
+
+	longValues map[int]*convertedText // by position in pairs
 }
 
 func newSearchParamsClass() *class {
@@ -45,14 +47,14 @@ func newSearchParamsClass() *class {
 			}),
 			method("get", 1, func(r *Realm, s *searchParams, args arguments) any {
 				if found := s.find(r.text(args.at(0))); len(found) > 0 {
-					return s.pairs[found[0]].value
+					return s.valueAt(r, found[0])
 				}
 				return goja.Null()
 			}),
 			method("getAll", 1, func(r *Realm, s *searchParams, args arguments) any {
 				var values []any
 				for _, i := range s.find(r.text(args.at(0))) {
-					values = append(values, s.pairs[i].value)
+					values = append(values, s.valueAt(r, i))
 				}
 				return r.rt.NewArray(values...)
 			}),
@@ -109,6 +111,21 @@ func (r *Realm) pairMatcher(args arguments) (name string, matches func(pair) boo
 }
 
 func (s *searchParams) pairAt(i int) (pair, bool) { return pairAt(s.pairs, i) }
+
+// valueAt converts a long value only once.
+func (s *searchParams) valueAt(r *Realm, i int) goja.Value {
+	text := s.pairs[i].value
+	if len(text) < longText {
+		return r.rt.ToValue(text)
+	}
+	if s.longValues == nil {
+		s.longValues = map[int]*convertedText{}
+	}
+	if s.longValues[i] == nil {
+		s.longValues[i] = &convertedText{}
+	}
+	return s.longValues[i].of(r, text)
+}
 
 // replace must accompany any change but an append or a new value, because it drops the index.
 func (s *searchParams) replace(pairs []pair) { *s = searchParams{pairs: pairs, isChanged: true} }

@@ -21,10 +21,12 @@ type urlState struct {
 	parsedURL
 	params       *searchParams // nil until searchParams is read
 	paramsObject *goja.Object
+
+	convertedHref, convertedPathname convertedText
 }
 
 func newURLClass() *class {
-	href := func(r *Realm, u *urlState) any { return r.synced(u).href }
+	href := func(r *Realm, u *urlState) any { return u.convertedHref.of(r, r.synced(u).href) }
 	serializer := func(name string) member {
 		return method(name, 0, func(r *Realm, u *urlState, _ arguments) any { return href(r, u) })
 	}
@@ -71,11 +73,11 @@ func newURLClass() *class {
 			component("host", (*capability.URL).Host, (*capability.URL).SetHost),
 			component("hostname", (*capability.URL).Hostname, (*capability.URL).SetHostname),
 			component("port", (*capability.URL).Port, (*capability.URL).SetPort),
-			accessor("pathname", func(_ *Realm, u *urlState) any {
+			accessor("pathname", func(r *Realm, u *urlState) any {
 				if u.pathname == "" {
 					u.pathname = u.Pathname()
 				}
-				return u.pathname
+				return u.convertedPathname.of(r, u.pathname)
 			}, func(r *Realm, u *urlState, v goja.Value) { r.setComponent(u, (*capability.URL).SetPathname, r.text(v)) }),
 			component("hash", (*capability.URL).Hash, (*capability.URL).SetHash),
 			serializer("toString"), serializer("toJSON"), tagMember("URL"),

@@ -17,6 +17,22 @@ func (r *Realm) text(v goja.Value) string {
 	return v.String()
 }
 
+// convertedText keeps the script's string for a text that a member returns repeatedly. The engine scans each new
+// string at its first use, and copies one that is not ASCII.
+type convertedText struct {
+	text  string
+	value goja.Value
+}
+
+// of converts text, unless it is the same as last time.
+func (c *convertedText) of(r *Realm, text string) goja.Value {
+	if c.value == nil || c.text != text {
+		c.value = r.rt.ToValue(text)
+	}
+	c.text = text // comparing a string with itself takes constant time
+	return c.value
+}
+
 func (r *Realm) optionalText(v goja.Value, initial string) string {
 	if goja.IsUndefined(v) {
 		return initial

@@ -100,6 +100,12 @@ func StartLimitedNginx(t *testing.T, o *Origin, maxBytes int) *Server {
 	return startNginx(t, o, fmt.Sprintf("max_size=%d inactive=1d", maxBytes), "", "")
 }
 
+// StartSlicingNginx starts nginx with slices of 1 MiB, which it sends with sendfile.
+func StartSlicingNginx(t *testing.T, o *Origin) *Server {
+	return startNginx(t, o, "", "", "sendfile on; slice 1m; proxy_cache_key $uri$slice_range; proxy_set_header Range $slice_range; "+
+		"proxy_cache_valid 200 206 1h; proxy_cache_lock on;")
+}
+
 func startNginx(t *testing.T, o *Origin, cacheParameters, serverDirectives, locationDirectives string) *Server {
 	address := freeAddress(t)
 	var limit unix.Rlimit

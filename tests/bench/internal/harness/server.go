@@ -63,6 +63,7 @@ func startServer(t *testing.T, s *Server, program string, args ...string) *Serve
 	var log bytes.Buffer
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+t.TempDir()) // instead of the user's home directory
 	began := time.Now()
 	Check(t, cmd.Start())
 	exited := make(chan error, 1)

@@ -14,7 +14,8 @@ const client = (id, method) => ({
   scope: "read",
 })
 
-const server = createServer().listen(0, "127.0.0.1", () => {
+// The test's clients reuse idle connections for POST requests, which they cannot repeat if the server closes one just then.
+const server = createServer({ keepAliveTimeout: 0 }).listen(0, "127.0.0.1", () => {
   const url = `http://127.0.0.1:${server.address().port}`
   const provider = new Provider(url, {
     clients: [client("600s", "client_secret_basic"), client("2s", "client_secret_post")],

@@ -33,6 +33,7 @@ tests:
       - { series: 'cocache_config_info{instance="b",digest="new"}', values: _x21 1x20 }
       - { series: 'cocache_tenant_sync_age_seconds', values: 2x20 60+60x20 }
       - { series: 'cocache_tenant_records_unreadable', values: 0x20 1x20 }
+      - { series: 'cocache_disk_failing', values: 0x5 1x5 0x8 1x20 }
       - { series: 'cocache_deployments_behind', values: 0x20 1x20 }
       - { series: 'cocache_storage_bytes', values: 90x20 91x20 }
       - { series: 'cocache_storage_max_bytes', values: 100x41 }
@@ -69,6 +70,7 @@ tests:
           - { labels: '{alertname="CocacheQuotaAlmostFull"}', value: 1 }
           - { labels: '{alertname="CocacheQuotaFull"}', value: 1 }
           - { labels: '{alertname="CocacheRedisTooSmall"}', value: 1 }
+          - { labels: '{alertname="CocacheDiskFailing"}', value: 1 }
 
   - name: a rollout, a slow poll and regions with their own configurations are no problem
     interval: 1m

@@ -37,6 +37,7 @@ resources:
   requests: { cpu: 4, memory: 8Gi }
   limits: { cpu: 4, memory: 8Gi }
 persistence: { size: 10Gi, storageClass: fast }
+disk: { size: 500Gi, storageClass: large }
 shutdown: { delaySeconds: 20, timeoutSeconds: 60 }
 disruptionBudget: { maxUnavailable: 2 }
 spread: { nodes: DoNotSchedule, zones: ScheduleAnyway }

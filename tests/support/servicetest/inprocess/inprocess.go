@@ -3,6 +3,7 @@
 package inprocess
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -15,6 +16,17 @@ import (
 // Serve opens and runs a service until stop is called or the test ends.
 func Serve(t testing.TB, cfg *config.Config, options host.Options) (h *host.Host, stop func()) {
 	t.Helper()
+	dir := t.TempDir() // instead of the user's home directory
+	cfg.Disk.Dir = cmp.Or(cfg.Disk.Dir, dir)
+	if read := options.Read; read != nil {
+		options.Read = func() (*config.Config, error) {
+			next, err := read()
+			if err == nil {
+				next.Disk.Dir = cmp.Or(next.Disk.Dir, dir)
+			}
+			return next, err
+		}
+	}
 	h, err := host.Open(t.Context(), cfg, options)
 	if err != nil {
 		t.Fatal(err)

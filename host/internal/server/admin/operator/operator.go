@@ -21,6 +21,7 @@ import (
 	"github.com/cocache/cocache/host/internal/fleet/records"
 	"github.com/cocache/cocache/host/internal/fleet/roster"
 	"github.com/cocache/cocache/host/internal/instance/backend"
+	"github.com/cocache/cocache/host/internal/instance/disk"
 	"github.com/cocache/cocache/host/internal/instance/lifecycle"
 	"github.com/cocache/cocache/host/internal/namespaces/registry"
 	"github.com/cocache/cocache/host/internal/region"
@@ -40,6 +41,7 @@ type Parts struct {
 	Backend     *backend.Backend
 	Capacity    *capacity.Monitor
 	LocalBudget *l2.Budget
+	Disk        disk.Disk
 	Registry    *registry.Registry
 	Reloader    *reload.Reloader
 	Replication *replication.Consumers

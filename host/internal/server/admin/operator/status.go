@@ -33,6 +33,14 @@ func (o *Operator) Status(ctx context.Context) health.Status {
 	return o.addRegion(o.Replication.AddStatus(status), view.Config.Region)
 }
 
+// DiskStatus implements admin.Service.
+func (o *Operator) DiskStatus(tenant string) *health.Disk {
+	if tenant == "" {
+		return o.Disk.Status()
+	}
+	return o.Disk.TenantStatus(tenant, o.Registry.View().TenantID(tenant))
+}
+
 // Instances returns the fleet, or nil if Redis does not answer.
 func (o *Operator) Instances(ctx context.Context) []roster.Instance {
 	all, _ := o.Roster.List(ctx) // the status reports the state of Redis
