@@ -26,7 +26,7 @@ sections:
         meaning: A prefix is empty or too long, or no URL in the namespace can start with it.
       invalid-ticket:
         status: [400]
-        meaning: The ticket of a [remote lease](../guides/remote-leases.md) is invalid.
+        meaning: The ticket of a [remote lease](../guides/applications.md#load-in-your-application-with-remote-leases) is invalid.
       invalid-position:
         status: [400]
         meaning: "`Cocache-Position` is malformed or names an unknown region, or the service has no `region` section."
@@ -44,7 +44,7 @@ sections:
         meaning: The token lacks a scope, or only the operator may do this.
       tenant-suspended:
         status: [403]
-        meaning: The operator has [suspended](tenant-removal.md#suspension) the tenant of the token or the route. Nothing was changed.
+        meaning: The operator has [suspended](tenants.md#suspension) the tenant of the token or the route. Nothing was changed.
       cross-origin:
         status: [403]
         meaning: A web page of another origin sent the request. On a route, the origin is not in `cors.origins`.
@@ -185,7 +185,7 @@ sections:
         meaning: The write that `Cocache-Position` names did not arrive within `region.position-timeout`.
       issuer-unavailable:
         status: [503]
-        meaning: The signing keys of a [JWT](jwt.md) could not be fetched.
+        meaning: The signing keys of a [JWT](security.md#jwts) could not be fetched.
       tenants-unavailable:
         status: [503]
         meaning: >-

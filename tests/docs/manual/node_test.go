@@ -66,9 +66,9 @@ func TestPageNodeModules(t *testing.T) {
 		}
 	}
 	manual.Check(t, "node-modules.md", "Node's modules",
-		"These functions and classes work in [scripts](loaders-js.md#nodes-modules). "+
+		"These functions and classes work in [scripts](js-apis.md#nodes-modules). "+
 			"Every other function or class is absent, or is a stand-in that throws an error with its name. "+
-			"A [feature test](../guides/loaders.md#when-a-feature-is-missing), such as `typeof os.hostname`, does not find a stand-in. "+
+			"A [feature test](../guides/loaders.md#use-packages-jsx-and-data), such as `typeof os.hostname`, does not find a stand-in. "+
 			"The exception is a test that uses another name for the stand-in, or computes the name.\n"+
 			manual.Table([]string{"Module", "Works"}, rows)+
 			"\nThese modules have at most their constants: "+strings.Join(codeSpans(empty), ", ")+".")

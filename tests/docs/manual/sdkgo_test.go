@@ -17,7 +17,7 @@ import (
 
 func TestPageGoSDK(t *testing.T) {
 	page := "`wasm` is for [Wasm loaders](loaders-wasm.md), and its [README](../../sdk/wasm/README.md) shows how to " +
-		"build one. `process` is for [process plug-ins](loaders-process.md).\n"
+		"build one. `process` is for [process plug-ins](loaders.md#process-plug-ins).\n"
 	for _, dir := range []string{"sdk/wasm", "sdk/wasm/nethttp", "sdk/process"} {
 		page += goPackageSection(t, dir)
 	}

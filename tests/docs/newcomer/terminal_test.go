@@ -131,6 +131,7 @@ func openTerminal(t *testing.T, dir, bin string, env []string) *terminal {
 	cmd := exec.CommandContext(ctx, "bash")
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"), "CARGO_NET_OFFLINE=true")
+	cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+t.TempDir())
 	cmd.Env = append(cmd.Env, env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

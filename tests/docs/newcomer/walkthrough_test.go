@@ -96,10 +96,10 @@ func prepare(t *testing.T, dir string, example *exampleProject, needs []string) 
 		case "postgres":
 			env = append(env, "DATABASE_URL="+pgtest.Start(t, "wal_level=logical", "max_slot_wal_keep_size=10GB").URL)
 		case "go.sum":
-			// With the repository's checksums and modules, a build contacts no server.
+			// With these checksums, a build downloads only what the module cache lacks. A release's guide needs
+			// today's too, because today's binary writes its project.
 			prereq.Linux(t)
-			servicetest.WriteFile(t, dir, "go.sum", servicetest.ReadFile(t, example.source+"/go.sum"))
-			env = append(env, "GOPROXY=off")
+			servicetest.WriteFile(t, dir, "go.sum", servicetest.ReadFile(t, root+"/go.sum"))
 		case "cosign":
 			prereq.Program(t, "cosign", "install tests/docs/newcomer/environment.yaml with micromamba")
 			// Requests to loopback bypass the proxy. Any other, such as one to Sigstore, fails the test.

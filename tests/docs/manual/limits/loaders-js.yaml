@@ -66,7 +66,7 @@ limits:
     constant: loaders/js.sharedBodyBytes
     unit: bytes
     scope: namespace on an instance
-    beyond: Only 8 calls keep reading, or `max-instances` if it is set higher. The others [wait](js-workers.md#overload).
+    beyond: Only 8 calls keep reading, or `max-instances` if it is set higher. The others [wait](loaders-js.md#overload).
   - name: Headers of a request
     constant: loaders/js/internal/web.maxHeaders
     scope: request

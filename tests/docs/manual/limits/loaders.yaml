@@ -4,7 +4,7 @@ limits:
     common: Duration of a loader's call
     field: namespaces.*.loader.limits.timeout
     scope: call
-    beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md#when-the-origin-is-slow-or-down).
   - name: Memory of a JavaScript worker, Wasm instance or plug-in
     common: Memory of a JavaScript worker, Wasm instance or plug-in
     field: namespaces.*.loader.limits.max-memory
@@ -58,7 +58,7 @@ limits:
     common: Duration of a load, with its waits
     field: namespaces.*.loads.timeout
     scope: load
-    beyond: 504 `load-timeout`. The `http` loader has [another default](http-failures.md#when-the-origin-is-slow-or-down).
+    beyond: 504 `load-timeout`. The `http` loader has [another default](http-caching.md#when-the-origin-is-slow-or-down).
   - name: Size of a request's method and headers, before secrets are filled in
     constant: loaders/capability.maxRequestHead
     unit: bytes
@@ -141,7 +141,7 @@ limits:
   - name: Futile renewals of an OAuth token in a row
     constant: loaders/capability.futileForAccepting
     scope: secret, namespace and instance
-    beyond: The loader gets the refusal. One more is allowed every 90 minutes. [Most causes have a lower limit](loader-secrets.md#renewals-of-oauth-tokens).
+    beyond: The loader gets the refusal. One more is allowed every 90 minutes. [Most causes have a lower limit](loader-requests.md#renewals-of-oauth-tokens).
   - name: Wait for the `Retry-After` of a token URL
     constant: loaders/capability.maxRetryAfter
     scope: secret, namespace and instance

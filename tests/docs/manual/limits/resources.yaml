@@ -13,11 +13,32 @@ limits:
     field: namespaces.*.local.max-bytes
     scope: namespace and instance
     beyond: Entries are evicted from memory.
+  - name: Disk space for large responses
+    field: disk.max-bytes
+    scope: instance
+    beyond: The tenant that holds the most loses its least recently used parts. The files never take more than 95% of the space that the file system has for them.
+  - name: Default of `disk.max-bytes`
+    constant: internal/bodystore.MaxAutoBytes
+    unit: bytes
+    scope: instance
+    beyond: Set `disk.max-bytes` to use more.
+  - name: Responses on disk
+    constant: internal/bodystore.MaxBodies
+    scope: instance
+    beyond: The tenant that has the most loses its least recently used parts.
+  - name: Time for which an unused part of a response stays on disk
+    constant: internal/bodystore.MaxIdle
+    scope: part of 1 MiB
+    beyond: It is deleted.
+  - name: Processes that share one `disk.dir`
+    constant: internal/bodystore.MaxProcesses
+    scope: directory
+    beyond: Further ones cache no large responses, and log why.
   - name: Memory of JS workers and Wasm instances
     field: limits.max-loader-memory
     scope: instance
     beyond: Idle ones are closed, and pools stop growing.
-  - name: Wait of a load or a request for [memory](memory.md#the-rule)
+  - name: Wait of a load or a request for [memory](resources.md#memory)
     constant: loaders/loadmem.maxWait
     scope: wait
     beyond: 503 `overloaded`, or earlier if the load's lease ends
@@ -90,7 +111,7 @@ limits:
   - name: Storage in Redis
     field: namespaces.*.storage.max-bytes
     scope: namespace
-    beyond: A cache [evicts](storage-quotas.md#eviction). A store answers 507 `storage-quota-exceeded`.
+    beyond: A cache [evicts](resources.md#eviction). A store answers 507 `storage-quota-exceeded`.
   - name: Room for tombstones beyond a quota of up to 64 KiB
     constant: host/internal/tenants/quota.minTombstoneRoom
     unit: bytes

@@ -10,6 +10,11 @@ limits:
     field: limits.max-value-bytes
     scope: key
     beyond: 413 `value-too-large`. The Redis protocol closes the connection.
+  - name: Highest setting of `limits.max-value-bytes`
+    constant: host/config.HighestValueLimit
+    unit: bytes
+    scope: key
+    beyond: The configuration is refused. A write also fails if its entry exceeds a lower `proto-max-bulk-len` of Redis.
   - name: Nesting of a JSON or msgpack value
     constant: runtime/codec.MaxDepth
     scope: key
