@@ -131,7 +131,14 @@ func TestKeyThatExhaustsMemoryIsIsolated(t *testing.T) {
 	})
 }
 
+// needsSecondArena is why a test that allocates nearly all of max-memory runs without the race detector. Go reserves
+// its heap in arenas of 64 MiB, and the detector maps twice as much for each one. A worker's limit refuses that.
+const needsSecondArena = "under the race detector, a worker's heap cannot exceed 64 MiB"
+
 func TestCallIsNotBlamedForTheHeapOfEarlierCalls(t *testing.T) {
+	if testing.Short() {
+		t.Skip(needsSecondArena)
+	}
 	l, _ := openWithBarrier(t, js.Spec{}, `export const load = key =>
 		key === "bad" ? "x".repeat(2 ** 30) : new ArrayBuffer(key << 20) && key`)
 	for _, mebibytes := range []string{"44", "52", "60"} { // none fits into the space that the others have left
@@ -143,6 +150,9 @@ func TestCallIsNotBlamedForTheHeapOfEarlierCalls(t *testing.T) {
 }
 
 func TestRerunAvoidsEveryEnlargedWorker(t *testing.T) {
+	if testing.Short() {
+		t.Skip(needsSecondArena)
+	}
 	const workers, callsPerWorker = 4, 64
 	l, b := openWithBarrier(t, js.Spec{}, `export const load = (key, ctx) =>
 		key.endsWith("MiB") ? new ArrayBuffer(parseInt(key) << 20) && key : ctx.get("barrier", key)`)
@@ -164,6 +174,9 @@ func TestRerunAvoidsEveryEnlargedWorker(t *testing.T) {
 }
 
 func TestQueuedRerunsStayWithinTheLimitOfWorkers(t *testing.T) {
+	if testing.Short() {
+		t.Skip(needsSecondArena)
+	}
 	if err := child.CheckLimit(); err != nil {
 		prereq.Missing(t, "a kernel that enforces RLIMIT_DATA", "run the tests outside gVisor")
 	}
