@@ -2,12 +2,16 @@ package servicetest
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
+	"math"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -16,12 +20,30 @@ import (
 func Build(t testing.TB, flags ...string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "cocache-run")
-	if err := BuildTo(binary, flags...); err != nil {
+	build, _ := builds.LoadOrStore(strings.Join(flags, " "), sync.OnceValues(func() (*os.File, error) {
+		first := filepath.Join(t.TempDir(), "cocache-run")
+		if err := BuildTo(first, flags...); err != nil {
+			return nil, err
+		}
+		return os.Open(first)
+	}))
+	built, err := build.(func() (*os.File, error))()
+	if err != nil {
 		t.Fatal(err)
+	}
+	// If this process wrote the copy, the child of a parallel test could inherit the open file and keep it from running.
+	install := exec.Command("sh", "-c", `cat >"$0" && chmod +x "$0"`, binary)
+	install.Stdin = io.NewSectionReader(built, 0, math.MaxInt64)
+	if out, err := install.CombinedOutput(); err != nil {
+		t.Fatalf("copy cocache-run: %v\n%s", err, out)
 	}
 	DependOnSources(t)
 	return binary
 }
+
+// builds has a function for each list of flags, which returns the binary. The go command takes seconds even if it
+// has nothing to compile. The file stays open, because it is removed when the first test that needed it ends.
+var builds sync.Map
 
 // BuildTo is [Build] for a TestMain.
 //
