@@ -79,7 +79,8 @@ type Budget struct {
 	stop     context.CancelFunc
 	wg       sync.WaitGroup
 
-	admitting sync.Mutex // see lockAfterMonitor
+	admitting  sync.Mutex   // see lockAfterMonitor
+	notResumed atomic.Int64 // the part of unseen whose requests have not run since their grant
 
 	mu         sync.Mutex // guards the following fields, and those of the holders
 	limit      int64
@@ -94,7 +95,7 @@ type Budget struct {
 	inChildren int64     // the part of held.Mapped that is in other processes
 	inPlugins  int64     // see Options.Plugin; not part of held
 	unseen     int64     // see unseenBytes
-	fading     int64     // the part of unseen that was there at the last measurement
+	fading     int64     // the part of unseen whose requests were running at the last measurement
 	reviewAt   int64     // the use at which everything must be measured ahead of time
 	refused    time.Time // see refuseLate
 	deadlocked time.Time // see breakDeadlock

@@ -38,8 +38,8 @@ package loadmem
 // a core fills a MiB in half a millisecond. Work may take half of the reserve before the eviction has caught up, and
 // waits after that.
 //
-// A request beyond its owner's recent concurrency counts as 1 MiB until a few measurements have passed. A burst would
-// otherwise be admitted whole, before anything shows what its requests really take.
+// A request beyond its owner's recent concurrency counts as 1 MiB until it has run for a few measurements. A burst
+// would otherwise be admitted whole, before anything shows what its requests really take.
 //
 // The goroutine that measures must not be kept waiting, because all that waits for memory waits for it. It uses raw
 // system calls, takes its lock twice in a round, and outranks the workers that start during a shortage.

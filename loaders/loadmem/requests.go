@@ -112,6 +112,7 @@ func (r *Reservation) admit(ctx context.Context, s Share, bytes int64, isNew boo
 	}
 	r.of.count()
 	w := &waiter{holder: r.of.holder, size: HeapOf(bytes), isNew: isNew, held: r.bytes}
+	defer func() { b.notResumed.Add(-w.unseen) }()
 	switch {
 	case r.tryGrow(bytes):
 	case b.ceiling.Bytes == 0 || len(b.waiters) == 0 && b.fitsRequest(w, b.commonLimit()):
@@ -193,7 +194,9 @@ func (b *Budget) fitsRequest(w *waiter, limit int64) bool {
 func (q *requests) grant(w *waiter) {
 	b := q.holder.budget
 	if w.isUnseen() {
+		w.unseen = unseenBytes
 		b.unseen += unseenBytes
+		b.notResumed.Add(unseenBytes)
 	}
 	q.held.Add(w.size.total())
 	q.count()
@@ -220,7 +223,7 @@ func (q *requests) count() { q.holder.add(Size{Heap: HeapOf(q.held.Load()).Heap 
 func (b *Budget) countRequests(forget bool) {
 	b.unseen -= b.fading
 	b.unseen += b.fading * 3 / 4 &^ (smallPiece - 1)
-	b.fading = b.unseen
+	b.fading = b.unseen - b.notResumed.Load() // on busy cores, a request resumes many measurements after its grant
 	for tenant, value := range b.requests.Range {
 		q := value.(*requests)
 		q.count()

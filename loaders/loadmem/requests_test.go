@@ -1,6 +1,7 @@
 package loadmem
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -72,22 +73,40 @@ func TestAFewSmallRequestsPassAboveTheCeiling(t *testing.T) {
 	})
 }
 
-// Each request takes a MiB that it has not declared, a moment after its admission.
+// expectLimitedBurst sends requests that each take a MiB that they have not declared, a moment after their admission.
+func (s *stage) expectLimitedBurst(ctx context.Context) {
+	s.t.Helper()
+	var requests sync.WaitGroup
+	for range 2000 {
+		requests.Go(func() {
+			if new(Reservation).Grow(ctx, Share{s.Budget, "a"}, RequestBytes) == nil {
+				time.Sleep(time.Millisecond)
+				s.host.uncounted.Add(1)
+			}
+		})
+	}
+	requests.Wait()
+	if admitted := s.host.uncounted.Load(); admitted < 150 || admitted > testCeiling {
+		s.t.Errorf("%d requests were admitted", admitted)
+	}
+}
+
 func TestABurstIsAdmittedOnlyAsFastAsItIsMeasured(t *testing.T) {
+	onStage(t, func(s *stage) { s.expectLimitedBurst(s.t.Context()) })
+}
+
+// slowContext delays a request that has begun to wait, as busy cores do.
+type slowContext struct{ context.Context }
+
+func (c slowContext) Done() <-chan struct{} {
+	time.Sleep(50 * shortInterval)
+	return c.Context.Done()
+}
+
+func TestAnAdmittedRequestCountsUntilItHasResumed(t *testing.T) {
 	onStage(t, func(s *stage) {
-		var requests sync.WaitGroup
-		for range 2000 {
-			requests.Go(func() {
-				if new(Reservation).Grow(s.t.Context(), Share{s.Budget, "a"}, RequestBytes) == nil {
-					time.Sleep(time.Millisecond)
-					s.host.uncounted.Add(1)
-				}
-			})
-		}
-		requests.Wait()
-		if admitted := s.host.uncounted.Load(); admitted < 150 || admitted > testCeiling {
-			t.Errorf("%d requests were admitted", admitted)
-		}
+		s.setHost(150, 0)
+		s.expectLimitedBurst(slowContext{s.t.Context()})
 	})
 }
 

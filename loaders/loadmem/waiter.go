@@ -23,6 +23,7 @@ type waiter struct {
 	done    chan struct{} // closed when it leaves Budget.waiters
 	granted bool
 	err     error // set if it is refused
+	unseen  int64 // what its grant has added to Budget.unseen
 	rank    int64 // see round.sortWaiters
 }
 
