@@ -312,7 +312,8 @@ func (s *service) testLargeCode(t *testing.T) {
 	}
 }
 
-// The binary of this test gives each read that misses a further MiB, which nothing counts.
+// The binary of this test gives each read that misses a further MiB, which nothing counts. It also reports when 100 of
+// them wait at once. Clients cannot tell, because the readers of a load that is ended get the same error as refused ones.
 func TestUncountedMemoryOfWaitingRequests(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the service, and fills its memory")
@@ -325,19 +326,22 @@ func TestUncountedMemoryOfWaitingRequests(t *testing.T) {
 	}
 	changed := strings.Replace(source, read, `uncounted := append([]byte(nil), pattern...)
 		defer sink.Store(&uncounted)
+		defer waiting.Add(-1)
+		if waiting.Add(1) == 100 {
+			println("100 reads are waiting")
+		}
 		`+read, 1)
 	changed = strings.Replace(changed, "import (", `import ("bytes"; "sync/atomic"`, 1)
-	changed += "var pattern = bytes.Repeat([]byte{1}, 1<<20)\nvar sink atomic.Pointer[[]byte]\n"
+	changed += "var pattern = bytes.Repeat([]byte{1}, 1<<20)\nvar sink atomic.Pointer[[]byte]\nvar waiting atomic.Int64\n"
 	overlay := fmt.Sprintf(`{"Replace": {%q: %q}}`, file, servicetest.WriteFile(t, t.TempDir(), "request.go", changed))
 	s := startService(t, servicetest.Build(t, "-overlay", servicetest.WriteFile(t, t.TempDir(), "overlay.json", overlay)), small, buildCode(t))
 	s.run(t, "2,000 requests", func(t *testing.T) {
 		key := s.newKey(fmt.Sprint("1-", attackTime.Milliseconds()))
-		var waited, late atomic.Int64
+		var late atomic.Int64
 		s.attack(t, workload{clients: []client{func(ctx context.Context, t *testing.T, s *service) {
 			together(2000, func(int) {
 				switch status, body, silence := s.readOnNewConnection(ctx, "module0", key); {
 				case status == http.StatusOK, status == 0 && ctx.Err() != nil:
-					waited.Add(1)
 				case status == 0 && silence >= allowedSilence:
 					late.Add(1)
 				case !strings.Contains(body, "memory limit"):
@@ -345,11 +349,14 @@ func TestUncountedMemoryOfWaitingRequests(t *testing.T) {
 				}
 			})
 		}}})
-		t.Logf("%d requests have waited, %d were sent too late, and the others were refused", waited.Load(), late.Load())
-		if waited.Load() < 100 || late.Load() > 500 {
-			t.Error("too few requests have waited, or too many were late")
+		if late.Load() > 500 {
+			t.Errorf("%d requests were sent too late", late.Load())
 		}
-		if log := s.Process().Log(); !strings.Contains(log, "memory is short") {
+		log := s.Process().Log()
+		if !strings.Contains(log, "100 reads are waiting") {
+			t.Error("too few requests have waited")
+		}
+		if !strings.Contains(log, "memory is short") {
 			t.Error("the requests have not filled the memory")
 		}
 	})
