@@ -1,7 +1,6 @@
 package routes_test
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,10 +10,10 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/pgtest"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/redistest"
@@ -61,17 +60,9 @@ const register = async (url, email) => JSON.parse((await call(url, { method: "PO
 // openPage shows the page in Chromium. It returns the page's origin, and a function that evaluates
 // an expression there.
 func openPage(t *testing.T) (origin string, evaluate func(string) string) {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(prereq.Program(t, "chromium", "install the package chromium")),
-		chromedp.DisableGPU, chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(time.Minute))
-	if os.Geteuid() == 0 {
-		options = append(options, chromedp.NoSandbox) // it does not start as root otherwise
-	}
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, page) }))
 	t.Cleanup(site.Close)
-	ctx, cancel := chromedp.NewExecAllocator(context.Background(), options...)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
-	t.Cleanup(cancel)
+	ctx := browsertest.Start(t)
 	check(t, chromedp.Do(ctx, chromedp.Navigate(site.URL)))
 	return site.URL, func(expression string) string {
 		t.Helper()

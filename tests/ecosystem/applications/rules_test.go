@@ -1,17 +1,15 @@
 package applications_test
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
@@ -70,16 +68,7 @@ func TestWordPressWithRules(t *testing.T) {
 
 // chromium opens a page, and returns a function that runs the body of an async function there.
 func (s *site) chromium(url string) (evaluate func(string) string) {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(prereq.Program(s, "chromium", "install the package chromium")),
-		chromedp.DisableGPU, chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(time.Minute),
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")) // pages link to avatars on other hosts
-	if os.Geteuid() == 0 {
-		options = append(options, chromedp.NoSandbox) // it does not start as root otherwise
-	}
-	ctx, cancel := chromedp.NewExecAllocator(context.Background(), options...)
-	s.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
-	s.Cleanup(cancel)
+	ctx := browsertest.Start(s)
 	s.check(chromedp.Do(ctx, chromedp.Navigate(url)))
 	return func(body string) string {
 		s.Helper()

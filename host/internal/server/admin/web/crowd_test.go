@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
@@ -27,7 +28,7 @@ func TestFailingTenantsAreVisibleWithoutScrolling(t *testing.T) {
 		suspended = "team-11"
 		height    = 700
 	)
-	chromium, dir := browser(t), t.TempDir()
+	chromium, dir := browsertest.Start(t), t.TempDir()
 	shell := servicetest.Shell{Dir: dir, Env: []string{"REDIS=" + redistest.Start(t).Addr, "XDG_CACHE_HOME=" + dir}}
 	s := &tenantSite{Process: shell.Start(t, servicetest.Build(t), servicetest.WriteFile(t, dir, "config.yaml", tenantConfig))}
 	tokens := map[string]string{}

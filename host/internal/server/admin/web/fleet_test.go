@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
@@ -72,7 +73,7 @@ func TestFleet(t *testing.T) {
 		t.Skip("builds and starts the service")
 	}
 	t.Parallel()
-	f, binary := &realFleet{browser: browser(t), redis: redistest.Start(t)}, servicetest.Build(t)
+	f, binary := &realFleet{browser: browsertest.Start(t), redis: redistest.Start(t)}, servicetest.Build(t)
 	f.redis.Do(t, append([]string{"ACL", "SETUSER", "cocache", "on", ">password"}, redistest.Rights(t, "../../../../../docs/reference/redis.md")...)...)
 	start := func() *servicetest.Process {
 		dir := t.TempDir()

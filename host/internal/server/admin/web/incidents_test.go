@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
@@ -172,7 +173,7 @@ func TestIncidents(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds and starts the service")
 	}
-	binary, chromium := servicetest.Build(t), browser(t)
+	binary, chromium := servicetest.Build(t), browsertest.Start(t)
 	t.Run("traffic", func(t *testing.T) {
 		t.Parallel()
 		stageTraffic(t, newStage(t, binary, chromium))

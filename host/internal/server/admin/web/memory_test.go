@@ -7,6 +7,7 @@ import (
 	"github.com/cocache/cocache/host/internal/diagnosis/fleetstats"
 	"github.com/cocache/cocache/host/internal/fleet/roster"
 	"github.com/cocache/cocache/host/telemetry/figures"
+	"github.com/cocache/cocache/tests/support/browsertest"
 )
 
 func TestMemory(t *testing.T) {
@@ -23,7 +24,7 @@ func TestMemory(t *testing.T) {
 	}
 	const local = `"local": {"usedBytes": 1048576, "maxBytes": 4194304, "evictionsPerSecond": 2, "instances": 1, "missing": 1}`
 	s.memory = json.RawMessage(`{` + local + `, "namespaces": {}, "measuring": true}`)
-	p := open(t, browser(t), s.URL)
+	p := open(t, browsertest.Start(t), s.URL)
 	p.shows("#memory", "Redis unknown", "Evicted from Redis unknown", "1.00 MiB of 4.00 MiB (25.0%) on 1 of 2 instances", "2.0 per second")
 	p.shows("#largest-tenants", "being scanned")
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/host/internal/diagnosis/fleetstats"
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/decoy"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
@@ -66,7 +67,7 @@ func TestOrigins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chromium := browser(t)
+	chromium := browsertest.Start(t)
 	redis := redistest.Start(t)
 	binary := servicetest.Build(t)
 	start := func(dir string) *servicetest.Process {

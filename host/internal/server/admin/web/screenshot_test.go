@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
@@ -36,7 +37,7 @@ func TestScreenshot(t *testing.T) {
 	prereq.OptIn(t, *updateScreenshot, "-update-screenshot")
 	instances := startDemo(t)
 	time.Sleep(4 * time.Minute)
-	p := open(t, browser(t), "http://"+instances[0].Admin)
+	p := open(t, browsertest.Start(t), "http://"+instances[0].Admin)
 	p.size(1440, 900)
 	p.enter("#token", "operator")
 	p.counts("#instances tbody tr", len(instances))

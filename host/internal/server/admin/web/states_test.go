@@ -19,6 +19,7 @@ import (
 	"github.com/cocache/cocache/host/internal/fleet/roster"
 	"github.com/cocache/cocache/host/internal/server/admin/web"
 	"github.com/cocache/cocache/host/telemetry/figures"
+	"github.com/cocache/cocache/tests/support/browsertest"
 )
 
 // stub serves the page with states that are hard to reach in a real fleet.
@@ -76,7 +77,7 @@ func (s *stub) change(apply func()) {
 
 func TestStates(t *testing.T) {
 	t.Parallel()
-	browser := browser(t)
+	browser := browsertest.Start(t)
 	for name, test := range map[string]func(*testing.T, context.Context){
 		"figures": showFigures, "charts": showCharts, "periods": fitCharts, "slow diagnosis": awaitDiagnosis, "problems": showProblems, "lost connection": loseConnection, "many namespaces": listManyNamespaces,
 		"errors that apply": quoteErrors, "omitted routes": omitRoutes,

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/cocache/cocache/tests/support/browsertest"
 	"github.com/cocache/cocache/tests/support/redistest"
 	"github.com/cocache/cocache/tests/support/servicetest"
 )
@@ -62,7 +63,7 @@ func TestTenantPage(t *testing.T) {
 		t.Skip("builds and starts the service")
 	}
 	t.Parallel()
-	s := &tenantSite{browser: browser(t), redis: redistest.Start(t)}
+	s := &tenantSite{browser: browsertest.Start(t), redis: redistest.Start(t)}
 	dir := t.TempDir()
 	shell := servicetest.Shell{Dir: dir, Env: []string{"REDIS=" + s.redis.Addr, "XDG_CACHE_HOME=" + dir}}
 	s.Process = shell.Start(t, servicetest.Build(t), servicetest.WriteFile(t, dir, "config.yaml", tenantConfig))
