@@ -32,7 +32,9 @@ const (
 	// aloneAfter is when the noisy tenant needs no turns any more, once the quiet one has stopped.
 	aloneAfter = 1200 * time.Millisecond
 	// minRate is the attempts per second below which a second has too few to compare.
-	minRate      = 10
+	minRate = 10
+	// floodTimeout bounds the wait for each required attempt, and then for the limit. It does not bound
+	// their sum, because a flood can take minutes on cores that it shares with other tests.
 	floodTimeout = 3 * time.Minute
 )
 
@@ -123,7 +125,7 @@ func (s scenario) run(t *testing.T) string {
 	}
 	flood := startNoise(t, s, noisy)
 	enough := flood.enough
-	limited := s.atLimit == nil
+	limited, attempts := s.atLimit == nil, 0
 	for deadline := time.Now().Add(floodTimeout); enough != nil || !limited; q.round() {
 		select {
 		case <-enough:
@@ -131,6 +133,9 @@ func (s scenario) run(t *testing.T) string {
 		case <-time.After(roundInterval):
 		}
 		limited = limited || s.atLimit(t, instance, noisy)
+		if made := min(flood.attempts(), s.flood.attempts); made > attempts {
+			attempts, deadline = made, time.Now().Add(floodTimeout)
+		}
 		if time.Now().After(deadline) {
 			t.Fatalf("the flood has made its attempts: %v, and has reached the limit: %v; it got %v", enough == nil, limited, flood.stop())
 		}
