@@ -25,6 +25,7 @@ func TestTemplates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds loaders in several languages")
 	}
+	t.Parallel()
 	for _, name := range author.Templates() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

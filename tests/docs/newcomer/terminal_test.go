@@ -130,9 +130,8 @@ func openTerminal(t *testing.T, dir, bin string, env []string) *terminal {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 10*time.Minute)
 	cmd := exec.CommandContext(ctx, "bash")
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"), "CARGO_NET_OFFLINE=true")
-	cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+t.TempDir())
-	cmd.Env = append(cmd.Env, env...)
+	cmd.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Join(dir, pagePrograms)+":"+os.Getenv("PATH"), "XDG_STATE_HOME="+t.TempDir())
+	cmd.Env = slices.Concat(cmd.Env, cargoSettings, env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	input, noInput := cmd.StdinPipe()

@@ -29,6 +29,9 @@ var (
 
 	examplePort = regexp.MustCompile(`\b(?:300[0-9]|80[089]\d|63[789]\d)\b`)
 	exampleHost = regexp.MustCompile(`(^|[^\w.])(?:api|login)\.example\.com\b`)
+
+	// Optimizing would triple the time of each Rust build. tests/script builds the template with its own profile.
+	cargoSettings = []string{"CARGO_NET_OFFLINE=true", "CARGO_PROFILE_RELEASE_LTO=false", "CARGO_PROFILE_RELEASE_OPT_LEVEL=0"}
 )
 
 func TestWalkthroughs(t *testing.T) {
@@ -131,7 +134,7 @@ func (e *exampleProject) buildAPI(t *testing.T) {
 
 func (e *exampleProject) copyProject(t *testing.T, to string) {
 	prereq.Rust(t)
-	shell := servicetest.Shell{Dir: e.dir, Env: []string{"CARGO_NET_OFFLINE=true"}}
+	shell := servicetest.Shell{Dir: e.dir, Env: cargoSettings}
 	e.project.Do(func() {
 		shell.Run(t, e.binary, "loader", "new", "users", "--template", "rust")
 		shell.Run(t, "sh", "users/build.sh")
