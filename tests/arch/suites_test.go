@@ -133,9 +133,7 @@ func listPackages(t *testing.T, dir string, flags ...string) map[string]goPackag
 		if err := output.Decode(&p); err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(p.ImportPath, "/node_modules/") {
-			all[strings.TrimPrefix(p.ImportPath, module)] = p
-		}
+		all[strings.TrimPrefix(p.ImportPath, module)] = p
 	}
 	return all
 }

@@ -54,11 +54,11 @@ missed_by_race() {
   ' "$1"/*.go
 }
 
-# packages_of SUITE prints its import paths. In reverse order, the slow ones start early and leave no core idle at the end.
+# packages_of SUITE prints its import paths, in reverse order within each top-level folder. The packages that
+# mostly wait or use one core then start early, and leave no core idle at the end.
 packages_of() {
   local path
-  go list -find ./... | sort -r | while read -r path; do
-    [[ $path != */node_modules/* ]] || continue
+  go list -find ./... | sort -t / -k 4,4 -k 5r | while read -r path; do
     in_suite "$1" "${path#"$module"/}" || continue
     [[ $path != */loaders/process ]] || need_linux || continue
     echo "$path"
