@@ -117,6 +117,9 @@ func TestSampleFindsFaultsInOneKeyOfTwenty(t *testing.T) {
 	}{
 		"wasm": {sampledModule, moduleType}, "function": {sampledFunction, scriptType}, "handler": {sampledHandler, scriptType},
 	} {
+		if testing.Short() && name != "wasm" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i := serveWithoutOrigin(t)

@@ -16,15 +16,19 @@ import (
 // TestNothingRemains ends many workers, by their time limit and by their own
 // doing, and looks for what they left behind.
 func TestNothingRemains(t *testing.T) {
+	rounds := 200
+	if testing.Short() {
+		rounds = 24
+	}
 	t.Run("kills", func(t *testing.T) {
-		endMany(t, loader.TimedOut, 5*time.Millisecond, `/^((a+)\2?)+$/.test("a".repeat(40) + "b")`)
+		endMany(t, rounds, loader.TimedOut, 5*time.Millisecond, `/^((a+)\2?)+$/.test("a".repeat(40) + "b")`)
 	})
-	t.Run("crashes", func(t *testing.T) { endMany(t, loader.Limited, time.Minute, `"x".repeat(2 ** 30)`) })
+	t.Run("crashes", func(t *testing.T) { endMany(t, rounds, loader.Limited, time.Minute, `"x".repeat(2 ** 30)`) })
 }
 
-func endMany(t *testing.T, kind loader.Kind, timeout time.Duration, body string) {
+func endMany(t *testing.T, rounds int, kind loader.Kind, timeout time.Duration, body string) {
 	// few is what may come and go by itself; one thing left by each round is more.
-	const rounds, atOnce, few = 200, 8, 10
+	const atOnce, few = 8, 10
 	l := open(t, js.Spec{Name: "a.js", MaxInstances: atOnce, Source: []byte(`function load() { return ` + body + ` }`)})
 	js.SetTimeout(l, timeout)
 	end := func(times int) {

@@ -21,6 +21,9 @@ func wantRefusal(t *testing.T, module []byte, remedy string) {
 
 // TestExtismEntries has a plug-in of another toolchain, which exports _start and works.
 func TestGoPluginBuiltAsCommandIsRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles a guest written in Go")
+	}
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "plugin.wasm")
 	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", file, ".")

@@ -37,8 +37,12 @@ func withoutMemory(o *cache.Options) { o.Policy.Local.Disabled = true }
 
 // Each round has a read before the window, and one in it, which may be in its last moment.
 func TestNoReadWaitsIfEachWindowHasOne(t *testing.T) {
+	seeds := uint64(6)
+	if testing.Short() {
+		seeds = 1
+	}
 	const loadTime = 2 * time.Second
-	for seed := range uint64(6) {
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			bubble(t, func(w *world) {
 				r := rand.New(rand.NewPCG(seed, 0))

@@ -17,6 +17,9 @@ func compare(t *testing.T, s string) {
 }
 
 func TestEditedDocuments(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for long in one goroutine")
+	}
 	for from := range len(document) {
 		for to := from; to <= len(document); to++ {
 			compare(t, document[from:to])
@@ -31,6 +34,9 @@ func TestEditedDocuments(t *testing.T) {
 }
 
 func TestAllShortTexts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for long in one goroutine")
+	}
 	var extend func(prefix string, tokens int)
 	extend = func(prefix string, tokens int) {
 		if compare(t, prefix); tokens > 0 {

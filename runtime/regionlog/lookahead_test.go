@@ -163,6 +163,9 @@ func TestFloodDoesNotDelayOtherTenants(t *testing.T) {
 		"namespaces":  {largeLog, invalidation.KindKey, 4096, 4000, func(i int) string { return fmt.Sprint("noisy/", i/2) }},
 		"two tenants": {largeLog, invalidation.KindKey, 4096, 4000, func(i int) string { return fmt.Sprint(i%2, "/rows") }},
 	} {
+		if testing.Short() && name != "two tenants" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				r := w.remote(flood.log).follow()

@@ -118,6 +118,9 @@ func wantNear(t *testing.T, what string, got, want float64) {
 }
 
 func TestSharesOfCauses(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for long in one goroutine")
+	}
 	workloads := map[string]struct {
 		ttl  time.Duration
 		step func(f *fleet) func()
@@ -164,6 +167,9 @@ func TestSharesOfCauses(t *testing.T) {
 }
 
 func TestPredictionWithoutAParameter(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for long in one goroutine")
+	}
 	for name, value := range map[string]func(*fleet) any{
 		"random":       func(f *fleet) any { return f.dice.Uint64() },
 		"milliseconds": func(*fleet) any { return time.Now().UnixMilli() },

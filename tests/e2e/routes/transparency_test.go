@@ -41,8 +41,12 @@ type comparison struct {
 }
 
 func TestProxyIsTransparent(t *testing.T) {
+	count := *seeds
+	if testing.Short() {
+		count = 1
+	}
 	t.Parallel()
-	for seed := range *seeds {
+	for seed := range count {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			d := dice{rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // it must be repeatable
 			c := newComparison(t, d)

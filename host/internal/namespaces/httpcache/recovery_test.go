@@ -107,9 +107,13 @@ func (o *limitedOrigin) disturb(d disturbance) (requests int) {
 }
 
 func TestOriginRecoversFromEveryDisturbance(t *testing.T) {
+	seeds := *recoverySeeds
+	if testing.Short() {
+		seeds = 1
+	}
 	for producer, open := range producers {
 		for name, disturb := range disturbances {
-			for seed := range *recoverySeeds {
+			for seed := range seeds {
 				t.Run(fmt.Sprint(producer, " ", name, " ", seed), func(t *testing.T) {
 					bubble(t, func(w *world) { testRecovery(w, open, disturb, seed) })
 				})

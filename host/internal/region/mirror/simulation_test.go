@@ -26,7 +26,11 @@ var (
 const steps = 120
 
 func TestSimulation(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	count := *seeds
+	if testing.Short() {
+		count = 2
+	}
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			inWorld(t, "eu", func(w *world) {
 				s := &simulation{world: w, dice: rand.New(rand.NewPCG(seed, 0)), home: "eu", snapshots: map[*site][]string{}, lagging: map[*site]loaders{}}

@@ -89,6 +89,9 @@ func workOf(t *testing.T, script string) (w work) {
 }
 
 func TestLoopsOverMatchesDoLinearWork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for long in one goroutine")
+	}
 	for name, loop := range map[string]string{
 		"matchAll":     `[...text.matchAll(/\w+/g)]`,
 		"exec":         `for (const r = /(?<=\s)(\w)\1?/gu; r.exec(text);) {}`,

@@ -32,6 +32,9 @@ func TestLongMatchesMatchNode(t *testing.T) { compareWithNode(t, "testdata/match
 
 // compareWithNode runs a script that prints comparisons, and repeats their calls in goja.
 func compareWithNode(t *testing.T, script string) {
+	if testing.Short() {
+		t.Skip("computes for long in one goroutine")
+	}
 	if _, err := os.Stat(script); err != nil { // also tells the test cache about the file
 		t.Fatal(err)
 	}
