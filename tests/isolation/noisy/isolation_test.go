@@ -3,6 +3,7 @@
 package noisy
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -32,9 +33,7 @@ const (
 	// aloneAfter is when the noisy tenant needs no turns any more, once the quiet one has stopped.
 	aloneAfter = 1200 * time.Millisecond
 	// minRate is the attempts per second below which a second has too few to compare.
-	minRate = 10
-	// floodTimeout bounds the wait for each required attempt, and then for the limit. It does not bound
-	// their sum, because a flood can take minutes on cores that it shares with other tests.
+	minRate      = 10
 	floodTimeout = 3 * time.Minute
 )
 
@@ -56,6 +55,8 @@ type scenario struct {
 	atLimit func(t *testing.T, instance *service, noisy client) bool
 	// maxChildren bounds the instance's child processes, unless it is 0.
 	maxChildren int
+	// timeout replaces floodTimeout for a flood that needs over a minute of CPU time, on cores that other tests share.
+	timeout time.Duration
 }
 
 func (s scenario) name() string { return strings.TrimSuffix(s.resource+", "+s.variant, ", ") }
@@ -125,17 +126,14 @@ func (s scenario) run(t *testing.T) string {
 	}
 	flood := startNoise(t, s, noisy)
 	enough := flood.enough
-	limited, attempts := s.atLimit == nil, 0
-	for deadline := time.Now().Add(floodTimeout); enough != nil || !limited; q.round() {
+	limited := s.atLimit == nil
+	for deadline := time.Now().Add(cmp.Or(s.timeout, floodTimeout)); enough != nil || !limited; q.round() {
 		select {
 		case <-enough:
 			enough = nil
 		case <-time.After(roundInterval):
 		}
 		limited = limited || s.atLimit(t, instance, noisy)
-		if made := min(flood.attempts(), s.flood.attempts); made > attempts {
-			attempts, deadline = made, time.Now().Add(floodTimeout)
-		}
 		if time.Now().After(deadline) {
 			t.Fatalf("the flood has made its attempts: %v, and has reached the limit: %v; it got %v", enough == nil, limited, flood.stop())
 		}

@@ -124,17 +124,15 @@ type noise struct {
 	lines  chan string // of its output, but for the empty one
 }
 
-// attempts returns how many have ended.
-func (n *noise) attempts() int {
-	_, _ = fmt.Fprintln(n.input) // without an answer, the test fails
-	return servicetest.Decode[int](n.t, <-n.lines)
-}
-
 // rate returns the attempts per second during a function.
 func (n *noise) rate(during func()) float64 {
-	before, began := n.attempts(), time.Now()
+	count := func() float64 {
+		_, _ = fmt.Fprintln(n.input) // without an answer, the test fails
+		return servicetest.Decode[float64](n.t, <-n.lines)
+	}
+	before, began := count(), time.Now()
 	during()
-	return float64(n.attempts()-before) / time.Since(began).Seconds()
+	return (count() - before) / time.Since(began).Seconds()
 }
 
 // stop returns the outcomes.
