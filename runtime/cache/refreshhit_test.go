@@ -39,7 +39,7 @@ func withoutMemory(o *cache.Options) { o.Policy.Local.Disabled = true }
 func TestNoReadWaitsIfEachWindowHasOne(t *testing.T) {
 	seeds := uint64(6)
 	if testing.Short() {
-		seeds = 1
+		seeds = 2 // without and with memory
 	}
 	const loadTime = 2 * time.Second
 	for seed := range seeds {

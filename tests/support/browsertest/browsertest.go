@@ -13,18 +13,15 @@ import (
 	"github.com/cocache/cocache/tests/support/prereq"
 )
 
-const program = "chromium-headless-shell"
-
 // Start returns the context of a browser that ends with the test. The browser reaches only 127.0.0.1.
 //
-// It is Chromium's headless shell. The full browser also draws its own interface, which takes
-// more CPU time than the pages.
+// It prefers Debian's headless shell, because the full browser spends half of its CPU time on its own interface.
 func Start(t testing.TB) context.Context {
 	t.Helper()
-	// Debian has a script on the PATH, whose child would outlive the test.
-	path, err := exec.LookPath("/usr/lib/chromium/" + program)
+	// The shell's entry on the PATH is a script, whose child would outlive the test.
+	path, err := exec.LookPath("/usr/lib/chromium/chromium-headless-shell")
 	if err != nil {
-		path = prereq.Program(t, program, "install the package "+program)
+		path = prereq.Program(t, "chromium", "install the package chromium-headless-shell or chromium")
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU, chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
