@@ -19,36 +19,43 @@ import (
 const recentScript = `import text from "./page.html"
 export const all = [[text].at(-1), Object.groupBy([1], String), Array.fromAsync([1]), new Set([1]).union(new Set([2]))]`
 
-// TestTemplates has each template of `loader new` build itself and pass the test
-// that it comes with. Its README is then followed, and a Wasm template gets a library.
 func TestTemplates(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds loaders in several languages")
-	}
 	t.Parallel()
 	for _, name := range author.Templates() {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			b := newProject(t, name)
-			b.run(t, "cocache-run loader test && cocache-run validate --offline config.yaml")
-			b.run(t, `grep -q '^  users:' config.yaml && ! grep -rIE 'greetings|PROJECT_NAME' --exclude-dir=node_modules --exclude-dir=target .`)
-			// A module without request options imports none of their functions.
-			b.run(t, `! test -f loader.wasm || { cocache-run loader check loader.wasm >report && grep 'cocache\.fetch' report &&
-				! grep -E 'cocache\.(fetch_with|trailers|details)' report; }`)
-			switch name {
-			case "js", "ts":
-				servicetest.WriteFile(t, b.dir, "recent."+name, recentScript)
-				b.run(t, "npm test --no-update-notifier && npm run typecheck --no-update-notifier")
-			case "assemblyscript":
-				b.run(t, "npx tsc --noEmit")
-			case "c", "go", "rust":
-				b.run(t, "cmp loader.wasm "+filepath.Join(newProject(t, name).dir, "loader.wasm")) // built in another directory
-			}
-			t.Run("README", func(t *testing.T) { b.followREADME(t, name) })
-			for _, c := range libraryCases[name] {
-				t.Run("library in "+c.name, func(t *testing.T) { b.testLibrary(t, c) })
-			}
-		})
+		if name != "rust" {
+			t.Run(name, func(t *testing.T) { testTemplate(t, name) })
+		}
+	}
+}
+
+// Its builds take minutes on one core. As a subtest, it would start only after all other tests.
+func TestRustTemplate(t *testing.T) { testTemplate(t, "rust") }
+
+// testTemplate has a template of `loader new` build itself and pass the test
+// that it comes with. Its README is then followed, and a Wasm template gets a library.
+func testTemplate(t *testing.T, name string) {
+	if testing.Short() {
+		t.Skip("builds a loader")
+	}
+	t.Parallel()
+	b := newProject(t, name)
+	b.run(t, "cocache-run loader test && cocache-run validate --offline config.yaml")
+	b.run(t, `grep -q '^  users:' config.yaml && ! grep -rIE 'greetings|PROJECT_NAME' --exclude-dir=node_modules --exclude-dir=target .`)
+	// A module without request options imports none of their functions.
+	b.run(t, `! test -f loader.wasm || { cocache-run loader check loader.wasm >report && grep 'cocache\.fetch' report &&
+		! grep -E 'cocache\.(fetch_with|trailers|details)' report; }`)
+	switch name {
+	case "js", "ts":
+		servicetest.WriteFile(t, b.dir, "recent."+name, recentScript)
+		b.run(t, "npm test --no-update-notifier && npm run typecheck --no-update-notifier")
+	case "assemblyscript":
+		b.run(t, "npx tsc --noEmit")
+	case "c", "go", "rust":
+		b.run(t, "cmp loader.wasm "+filepath.Join(newProject(t, name).dir, "loader.wasm")) // built in another directory
+	}
+	t.Run("README", func(t *testing.T) { b.followREADME(t, name) })
+	for _, c := range libraryCases[name] {
+		t.Run("library in "+c.name, func(t *testing.T) { b.testLibrary(t, c) })
 	}
 }
 
