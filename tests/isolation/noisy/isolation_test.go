@@ -3,7 +3,6 @@
 package noisy
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -55,8 +54,8 @@ type scenario struct {
 	atLimit func(t *testing.T, instance *service, noisy client) bool
 	// maxChildren bounds the instance's child processes, unless it is 0.
 	maxChildren int
-	// timeout replaces floodTimeout for a flood that needs over a minute of CPU time, on cores that other tests share.
-	timeout time.Duration
+	// sequential is for a flood that needs over a minute of CPU time. Beside other floods, it can miss floodTimeout.
+	sequential bool
 }
 
 func (s scenario) name() string { return strings.TrimSuffix(s.resource+", "+s.variant, ", ") }
@@ -88,7 +87,9 @@ func TestNoisyTenant(t *testing.T) {
 	for _, s := range scenarios {
 		t.Run(s.name(), func(t *testing.T) {
 			if !measuring() {
-				t.Parallel()
+				if !s.sequential {
+					t.Parallel()
+				}
 				s.run(t)
 				return
 			}
@@ -127,7 +128,7 @@ func (s scenario) run(t *testing.T) string {
 	flood := startNoise(t, s, noisy)
 	enough := flood.enough
 	limited := s.atLimit == nil
-	for deadline := time.Now().Add(cmp.Or(s.timeout, floodTimeout)); enough != nil || !limited; q.round() {
+	for deadline := time.Now().Add(floodTimeout); enough != nil || !limited; q.round() {
 		select {
 		case <-enough:
 			enough = nil

@@ -86,7 +86,7 @@ var scenarios = []scenario{
 		setup: setup{sections: "region: { name: eu, log-max-bytes: 1MiB }", maxMemory: "8mb"}, atLimit: regionLogIsFull,
 		flood: flood{clients: 1, attempts: 27, attempt: send("POST n/batch/invalidate", longKeys)}, outcomes: []string{ok}},
 	{resource: "Region log", variant: "throughput", what: "400,000 invalidations of keys of 300 bytes, with a peer region 75 ms away", noisy: oneCache,
-		prepare: withPeer, timeout: 2 * floodTimeout,
+		prepare: withPeer, sequential: true,
 		flood: flood{clients: 1, attempts: 400, attempt: send("POST n/batch/invalidate", mediumKeyBatch)}, outcomes: []string{ok}},
 	{resource: "Logs", what: "Loads that each log 50 kB", setup: setup{maxMemory: "8mb"}, atLimit: logIsFull,
 		noisy: oneNamespace(script("export default () => { for (let i = 0; i < 50; i++) console.log('x'.repeat(1000)); throw new Error('no value') }", "")),
