@@ -51,6 +51,9 @@ func TestNoKeyExpiresInsideAScript(t *testing.T) {
 		c, subscriber := connect(t, server.Dial), connect(t, server.Dial)
 		c.want("SET k v PX 10", "OK")
 		subscriber.want("SUBSCRIBE c", "subscribe")
+		// The server locks the connection once more after that reply. Waiting for the lock behind an
+		// unread message would stop the bubble's clock.
+		synctest.Wait()
 		const messages = 20 // the script waits until the subscriber reads them
 		c.send("EVAL", "for i = 1, ARGV[1] + 0 do redis.call('PUBLISH', 'c', i) end return redis.call('PTTL', 'k')", "0", strconv.Itoa(messages))
 		time.Sleep(500 * time.Millisecond)
