@@ -101,6 +101,7 @@ var (
 func sampledModule(t *testing.T, version int) string {
 	prereq.Program(t, "wasm-ld", "install the package lld")
 	prereq.Program(t, "clang", "install the package clang")
+	servicetest.DependOnSources(t)
 	file := filepath.Join(t.TempDir(), "loader.wasm")
 	clang := exec.CommandContext(t.Context(), "clang", "--target=wasm32", "-nostdlib", "-ffreestanding", "-O1", "-mbulk-memory", "-I../sdk/c",
 		"-Wl,--no-entry", fmt.Sprintf("-DVERSION=%d", version), "-o", file, "testdata/sampled.c")

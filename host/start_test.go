@@ -14,12 +14,14 @@ import (
 	"github.com/cocache/cocache/host/health"
 	"github.com/cocache/cocache/host/internal/namespaces/loading"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // A program that cannot run yet keeps nobody else down when the service starts. Whoever
 // changes the configuration is told instead.
 func TestStartWithoutAProgram(t *testing.T) {
 	prereq.Linux(t)
+	servicetest.DependOnSources(t)
 	dir := t.TempDir()
 	database, file := filepath.Join(dir, "database"), filepath.Join(dir, "program")
 	if out, err := exec.Command("go", "build", "-o", file, "../loaders/process/testdata/hostile").CombinedOutput(); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/loaders/js/worker"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // TestMain lets the test's own binary be a worker.
@@ -39,6 +40,7 @@ func TestErrorsTellNoSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	servicetest.DependOnSources(t)
 	program := filepath.Join(t.TempDir(), "program")
 	if out, err := exec.Command("go", "build", "-o", program, "./process/testdata/plugin-go").CombinedOutput(); err != nil {
 		t.Fatalf("build the program: %v\n%s", err, out)

@@ -19,6 +19,7 @@ import (
 	"github.com/cocache/cocache/loaders/js/guest"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 //go:embed testdata/every.ts
@@ -27,6 +28,7 @@ var every []byte
 const typings = "../../sdk/js/"
 
 func TestTypingsCompile(t *testing.T) {
+	servicetest.DependOnSources(t)
 	tsc := filepath.Join(prereq.NodeModules(t, "../../tests/tools"), ".bin", "tsc")
 	compile := exec.Command(tsc, "--noEmit", "--strict", "--noUncheckedIndexedAccess", "--target", "es2021", "--module", "esnext", "--lib", "es2021",
 		typings+"cocache.d.ts", typings+"globals.d.ts", "testdata/every.ts")

@@ -16,6 +16,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/loadertest"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // programs is the folder of the built fixtures.
@@ -47,6 +48,7 @@ func run(m *testing.M) (code int, err error) {
 }
 
 func TestSuite(t *testing.T) {
+	servicetest.DependOnSources(t)
 	t.Run("plain", func(t *testing.T) { loadertest.RunWithoutHostCalls(t, opener(false)) })
 	t.Run("auto-mtls", func(t *testing.T) { loadertest.RunWithoutHostCalls(t, opener(true)) })
 }

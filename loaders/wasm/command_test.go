@@ -13,10 +13,12 @@ import (
 
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func buildCommand(t *testing.T) []byte {
 	t.Helper()
+	servicetest.DependOnSources(t)
 	out := filepath.Join(t.TempDir(), "command.wasm")
 	cmd := exec.Command("go", "build", "-o", out, "./testdata/command-go")
 	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=")

@@ -28,6 +28,7 @@ import (
 	"github.com/cocache/cocache/runtime/caller"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/sdk/abi"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // The kits for authors, each as the fixture that is written with it. Besides the
@@ -347,6 +348,7 @@ func TestReadmeOfTheGoKit(t *testing.T) {
 	if err := os.WriteFile(name, []byte(source), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	servicetest.DependOnSources(t)
 	build := exec.Command("go", "build", "-buildmode=c-shared", "-ldflags=-s -w", "-o", out, name)
 	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=")
 	if text, err := build.CombinedOutput(); err != nil {

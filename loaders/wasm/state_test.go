@@ -12,6 +12,7 @@ import (
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/support/capture"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const (
@@ -27,6 +28,7 @@ func compileState(t *testing.T, command string) []byte {
 	if _, err := os.Stat("/usr/lib/wasm32-wasi/libc.a"); err != nil && strings.Contains(command, "--sysroot") {
 		prereq.Missing(t, "wasi-libc", "install the packages wasi-libc and libclang-rt-dev-wasm32")
 	}
+	servicetest.DependOnSources(t)
 	file := filepath.Join(t.TempDir(), "loader.wasm")
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command+" -o "+file)
 	cmd.Dir = "testdata/state"

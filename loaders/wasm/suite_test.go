@@ -14,6 +14,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/loaders/internal/loadertest"
 	"github.com/cocache/cocache/loaders/js/worker"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 //go:generate sh testdata/guest-c/build.sh
@@ -90,6 +91,7 @@ var buildGo = sync.OnceValues(func() ([]byte, error) {
 
 func guestGo(t testing.TB) []byte {
 	t.Helper()
+	servicetest.DependOnSources(t)
 	b, err := buildGo()
 	if err != nil {
 		t.Fatalf("build the Go guest: %v", err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/runtime/loader"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func wantRefusal(t *testing.T, module []byte, remedy string) {
@@ -25,6 +26,7 @@ func TestGoPluginBuiltAsCommandIsRefused(t *testing.T) {
 		t.Skip("compiles a guest written in Go")
 	}
 	t.Parallel()
+	servicetest.DependOnSources(t)
 	file := filepath.Join(t.TempDir(), "plugin.wasm")
 	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", file, ".")
 	cmd.Dir = "extism/testdata/go"

@@ -125,6 +125,7 @@ type goPackage struct {
 
 // listPackages returns the packages of the module in dir, by their directories.
 func listPackages(t *testing.T, dir string, flags ...string) map[string]goPackage {
+	servicetest.DependOnSources(t)
 	args := slices.Concat([]string{"list", "-find", "-json=Dir,ImportPath,GoFiles,TestGoFiles,XTestGoFiles,IgnoredGoFiles"}, flags, []string{"./..."})
 	output := json.NewDecoder(strings.NewReader(servicetest.Shell{Dir: filepath.Join("../..", dir)}.Run(t, "go", args...)))
 	all := map[string]goPackage{}
@@ -278,6 +279,23 @@ func TestRaceDetectorCoversTheConcurrentCore(t *testing.T) {
 		"tests/e2e/peers tests/e2e/regions tests/protocol/conformance") {
 		if !slices.ContainsFunc(runs[pkg], func(run testRun) bool { return run.race }) {
 			t.Errorf("CI does not test %s with the race detector", pkg)
+		}
+	}
+}
+
+// CI reuses cached results in the stages short, unit and race. A result must end when a child process's input changes.
+func TestCachedTestsDeclareWhatTheirProgramsRead(t *testing.T) {
+	var (
+		readsNoSource = regexp.MustCompile(`exec\.Command(Context)?\((t\.Context\(\), )?(os\.Args\[0\]|"/|"true"|"sh", "-c", "sleep )`)
+		runsProgram   = regexp.MustCompile(`exec\.Command|servicetest\.Shell`)
+		declares      = regexp.MustCompile(`servicetest\.(DependOnSources|Build)\(`)
+	)
+	runs := runsOfCI(t)
+	for pkg, p := range listPackages(t, ".") {
+		isCached := slices.ContainsFunc(runs[pkg], func(run testRun) bool { return run.race || run.stage == "short" || run.stage == "unit" })
+		source := readsNoSource.ReplaceAllString(p.source(t, p.testFiles()...), "")
+		if isCached && runsProgram.MatchString(source) && !declares.MatchString(source) {
+			t.Errorf("the tests of %s run programs, so they must call servicetest.DependOnSources", pkg)
 		}
 	}
 }

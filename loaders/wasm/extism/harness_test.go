@@ -21,6 +21,7 @@ import (
 	"github.com/cocache/cocache/loaders/capability"
 	"github.com/cocache/cocache/runtime/loader"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // compiled keeps the engine's work on a large module from test to test.
@@ -150,6 +151,7 @@ func eachKit(t *testing.T, test func(t *testing.T, module []byte)) {
 		if testing.Short() {
 			t.Skip("builds a Go plug-in")
 		}
+		servicetest.DependOnSources(t)
 		download := exec.Command("go", "mod", "download")
 		download.Dir = filepath.Join("testdata", "go")
 		if out, err := download.CombinedOutput(); err != nil {

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/docs/manual"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 const modulePath = "github.com/cocache/cocache/"
@@ -27,6 +28,7 @@ type constants struct {
 }
 
 func newConstants(t *testing.T) *constants {
+	servicetest.DependOnSources(t)
 	goroot, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 
 // startJSONServer runs json-server with json-server-auth, and returns its URL. Notes belong to their users.
 func startJSONServer(t *testing.T, flags ...string) string {
+	servicetest.DependOnSources(t)
 	modules, err := filepath.Abs(prereq.NodeModules(t, "."))
 	check(t, err)
 	dir, port := t.TempDir(), strconv.Itoa(redistest.FreePort(t))

@@ -179,12 +179,12 @@ func claimedIDs() map[string]bool {
 func testNames(t *testing.T) map[string]bool {
 	t.Helper()
 	names := map[string]bool{}
-	err := filepath.WalkDir("../../..", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() && d.Name() == ".git" {
-			if err == nil {
-				err = filepath.SkipDir
-			}
+	visit := func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
 			return err
+		}
+		if d.Name() == "node_modules" {
+			return filepath.SkipDir
 		}
 		if !strings.HasSuffix(name, "_test.go") {
 			return nil
@@ -199,9 +199,12 @@ func testNames(t *testing.T) map[string]bool {
 			}
 		}
 		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+	}
+	// Listing the root would make the cached result depend on the time of .git.
+	for folder := range strings.FieldsSeq("host internal loaders lua runtime sdk tests") {
+		if err := filepath.WalkDir("../../../"+folder, visit); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return names
 }

@@ -85,6 +85,9 @@ func NodeModules(t testing.TB, dir string) string {
 	if _, err := os.Stat(modules); err != nil {
 		Missing(t, "npm packages", "run npm ci --prefix "+dir)
 	}
+	if _, err := os.Stat(filepath.Join(dir, "package-lock.json")); err != nil { // tells the test cache about the versions
+		t.Fatal(err)
+	}
 	return modules
 }
 

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // The cases run the go command, because it decides which output the user sees.
 func TestSuite(t *testing.T) {
 	prereq.Linux(t)
+	servicetest.DependOnSources(t)
 	const (
 		ran     = "the heavy test ran"
 		skipped = "skipped tests/support/prereq/testdata/heavy: run ./tests/run system, or ./tests/run only ./tests/support/prereq/testdata/heavy\n"

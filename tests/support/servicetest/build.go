@@ -63,15 +63,36 @@ func BuildTo(binary string, flags ...string) error {
 	return nil
 }
 
-// DependOnSources makes go test discard the test's cached result when the service changes. It
-// tracks the directories that a test reads, but not what the test's child processes read.
+// DependOnSources makes go test discard the package's cached result when the product, the tests' helpers or the
+// package's own files change. Call it if a child process reads any of those: go test tracks only what the test reads.
 func DependOnSources(t testing.TB) {
 	t.Helper()
-	root := strings.TrimSpace(Shell{}.Run(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache"))
-	ReadFile(t, filepath.Join(root, "go.mod"))
-	for _, folder := range []string{"cmd", "host", "internal", "loaders", "lua", "runtime", "sdk"} {
-		if err := filepath.WalkDir(filepath.Join(root, folder), func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {
-			t.Fatal(err)
-		}
+	if err := listSources(); err != nil {
+		t.Fatalf("list the sources: %v", err)
 	}
 }
+
+// listSources lists directories, for which go test records the size and time of each file.
+var listSources = sync.OnceValue(func() error {
+	output, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache").Output()
+	if err != nil {
+		return err
+	}
+	root := strings.TrimSpace(string(output))
+	paths := []string{"."}
+	for path := range strings.FieldsSeq("go.mod cmd examples host internal loaders lua runtime sdk tests/support") {
+		paths = append(paths, filepath.Join(root, path))
+	}
+	for _, path := range paths {
+		err := filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Name() == "node_modules" { // the lock file beside it stands for its contents
+				return filepath.SkipDir
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+})

@@ -3,7 +3,6 @@ package web_test
 import (
 	"encoding/json"
 	"flag"
-	"os"
 	"os/exec"
 	"strconv"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/cocache/cocache/loaders/js/internal/encode"
 	"github.com/cocache/cocache/loaders/js/internal/web"
 	"github.com/cocache/cocache/tests/support/prereq"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 var (
@@ -35,9 +35,7 @@ func compareWithNode(t *testing.T, script string) {
 	if testing.Short() {
 		t.Skip("computes for long in one goroutine")
 	}
-	if _, err := os.Stat(script); err != nil { // also tells the test cache about the file
-		t.Fatal(err)
-	}
+	servicetest.DependOnSources(t)
 	node := exec.Command(prereq.Node(t), script, strconv.Itoa(*seed), strconv.Itoa(*inputs))
 	node.Env = []string{"TZ=UTC", "LANG=en_US.UTF-8"}
 	node.Stderr = t.Output()

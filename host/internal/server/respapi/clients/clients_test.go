@@ -27,6 +27,8 @@ import (
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"go.uber.org/goleak"
+
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 func TestMain(m *testing.M) {
@@ -89,6 +91,7 @@ func (s *server) restart() {
 // asks for that.
 func tell(t *testing.T, s *server, dir, command, script string) {
 	t.Helper()
+	servicetest.DependOnSources(t)
 	_, port, _ := net.SplitHostPort(s.addr)
 	cmd := exec.CommandContext(t.Context(), command, script, port)
 	var faults bytes.Buffer
