@@ -283,7 +283,8 @@ func TestRaceDetectorCoversTheConcurrentCore(t *testing.T) {
 	}
 }
 
-// CI reuses cached results in the stages short, unit and race. A result must end when a child process's input changes.
+// The suites short, unit and race reuse cached results, which Go must discard when the input of a child process changes.
+// This check is per package, so it does not notice that -short or -run skips the only declaration.
 func TestCachedTestsDeclareWhatTheirProgramsRead(t *testing.T) {
 	var (
 		readsNoSource = regexp.MustCompile(`exec\.Command(Context)?\((t\.Context\(\), )?(os\.Args\[0\]|"/|"true"|"sh", "-c", "sleep )`)

@@ -22,6 +22,7 @@ import (
 	"github.com/cocache/cocache/tests/support/capture"
 	"github.com/cocache/cocache/tests/support/prereq"
 	"github.com/cocache/cocache/tests/support/redistest"
+	"github.com/cocache/cocache/tests/support/servicetest"
 )
 
 // Server is a PostgreSQL server that trusts every connection from loopback.
@@ -53,6 +54,7 @@ func Start18(t testing.TB, settings ...string) *Server {
 	if dir == "" {
 		prereq.Missing(t, "PostgreSQL 18", "set POSTGRES_18_BIN to its bin directory (conda-forge: postgresql)")
 	}
+	servicetest.DependOnSources(t) // they include environment.yaml, which has the server's version
 	return start(t, filepath.Join(dir, "initdb"), filepath.Join(dir, "postgres"), settings)
 }
 

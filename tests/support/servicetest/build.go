@@ -65,6 +65,7 @@ func BuildTo(binary string, flags ...string) error {
 
 // DependOnSources makes go test discard the package's cached result when the product, the tests' helpers or the
 // package's own files change. Call it if a child process reads any of those: go test tracks only what the test reads.
+// It does not cover the manual or other tests' files, and has no effect in another module.
 func DependOnSources(t testing.TB) {
 	t.Helper()
 	if err := listSources(); err != nil {
@@ -74,7 +75,9 @@ func DependOnSources(t testing.TB) {
 
 // listSources lists directories, for which go test records the size and time of each file.
 var listSources = sync.OnceValue(func() error {
-	output, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache").Output()
+	list := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/cocache/cocache")
+	list.Stderr = os.Stderr
+	output, err := list.Output()
 	if err != nil {
 		return err
 	}

@@ -26,9 +26,8 @@ import (
 	"github.com/cocache/cocache/host/internal/server/respapi/everytype"
 	"github.com/cocache/cocache/runtime/policy"
 	"github.com/cocache/cocache/tests/support/prereq"
-	"go.uber.org/goleak"
-
 	"github.com/cocache/cocache/tests/support/servicetest"
+	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) {
