@@ -56,7 +56,7 @@ func TestNoKeyExpiresInsideAScript(t *testing.T) {
 		synctest.Wait()
 		const messages = 20 // the script waits until the subscriber reads them
 		c.send("EVAL", "for i = 1, ARGV[1] + 0 do redis.call('PUBLISH', 'c', i) end return redis.call('PTTL', 'k')", "0", strconv.Itoa(messages))
-		time.Sleep(500 * time.Millisecond)
+		time.Sleep(500 * time.Millisecond) // after a second, maintenance would wait for the script's lock
 		for range messages {
 			subscriber.receive()
 		}

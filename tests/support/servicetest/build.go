@@ -88,7 +88,7 @@ var listSources = sync.OnceValue(func() error {
 	}
 	for _, path := range paths {
 		err := filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
-			if err == nil && entry.Name() == "node_modules" { // the lock file beside it stands for its contents
+			if err == nil && entry.IsDir() && entry.Name() == "node_modules" { // the lock file beside it stands for its contents
 				return filepath.SkipDir
 			}
 			return err
